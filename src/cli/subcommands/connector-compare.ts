@@ -31,11 +31,14 @@ function settingsOf(side: Side, url: string, output: Output): PostgresSettings {
   try {
     const config = parseConfig(KEYS, { 'connection.url': url });
     const settings = connectionOf(config, { name: 'compare', resolvePath: resolve });
-    if (settings.searchPath !== undefined) output.warn('currentSchema has no effect: use --table and --copy-name');
+    if (settings.searchPath !== undefined)
+      output.warn('currentSchema has no effect: use --table and --copy-name');
     return { ...settings, password: settings.password || process.env[PASSWORD_VARIABLES[side]] };
   } catch (error) {
     const remedy = /^connection\.url is invalid: (?!use jdbc)(.*)/.exec(errorMessage(error))?.[1];
-    throw new UsageError(`the ${side}'s URL is invalid: ${remedy ?? 'write postgresql://USER@HOST:PORT/DATABASE'}`);
+    throw new UsageError(
+      `the ${side}'s URL is invalid: ${remedy ?? 'write postgresql://USER@HOST:PORT/DATABASE'}`,
+    );
   }
 }
 
@@ -43,7 +46,8 @@ async function connect(side: Side, settings: PostgresSettings): Promise<Postgres
   try {
     return (await connectPostgres(settings)).client;
   } catch (cause) {
-    if (cause instanceof MissingDriverError) throw new CliError('the PostgreSQL driver is missing: npm install pg');
+    if (cause instanceof MissingDriverError)
+      throw new CliError('the PostgreSQL driver is missing: npm install pg');
     throw new CliError(
       `cannot connect to the ${side} at ${settings.host}:${settings.port}: ${causeOf(cause)}: check its URL and ${PASSWORD_VARIABLES[side]}`,
     );
@@ -53,7 +57,15 @@ async function connect(side: Side, settings: PostgresSettings): Promise<Postgres
 function print(output: Output, tables: readonly TableResult[]): void {
   output.table(
     ['TABLE', 'STATUS', 'SOURCE ROWS', 'COPY ROWS', 'MISSING', 'EXTRA', 'CHANGED'],
-    tables.map((one) => [one.table, one.status, one.sourceRows, one.copyRows, one.missing, one.extra, one.changed]),
+    tables.map((one) => [
+      one.table,
+      one.status,
+      one.sourceRows,
+      one.copyRows,
+      one.missing,
+      one.extra,
+      one.changed,
+    ]),
   );
   output.line();
   for (const { table, problems, keys, notes, missing, extra, changed } of tables) {
@@ -67,11 +79,18 @@ function print(output: Output, tables: readonly TableResult[]): void {
     // Names and keys must not control the terminal.
     for (const line of lines) output.line(`${table}: ${line}`.replace(/\p{Cc}/gu, '?'));
   }
-  output.line(`Equal tables: ${tables.filter(({ status }) => status === 'equal').length} of ${tables.length}`);
+  output.line(
+    `Equal tables: ${tables.filter(({ status }) => status === 'equal').length} of ${tables.length}`,
+  );
 }
 
 /** The `connector compare` subcommand. Succeeds only if every table was read and equals its copy. */
-export async function compareCopy({ env, flags, args, output }: SubcommandContext<CompareFlags>): Promise<number> {
+export async function compareCopy({
+  env,
+  flags,
+  args,
+  output,
+}: SubcommandContext<CompareFlags>): Promise<number> {
   const sourceSettings = settingsOf('source', args[0] ?? '', output);
   const copySettings = settingsOf('copy', args[1] ?? '', output);
   const source = await connect('source', sourceSettings);

@@ -42,7 +42,11 @@ export function declareConnectorCommands(program: Command): void {
     .option('--exclude-column <regex>', 'columns to omit, as SCHEMA.TABLE.COLUMN', collected)
     .option('--copy-name <format>', "the name of each table's copy", '{schema}.{table}')
     .option('--max-keys <count>', 'how many differing keys to list per table', wholeNumber(0), 20)
-    .option('--max-wait <duration>', 'how long to wait for differing rows to become equal, such as 30s', timeoutMs)
+    .option(
+      '--max-wait <duration>',
+      'how long to wait for differing rows to become equal, such as 30s',
+      timeoutMs,
+    )
     .option('--json', 'print JSON')
     .action(action(async () => (await import('./connector-compare.ts')).compareCopy));
 }

@@ -17,7 +17,8 @@ export function discardLog({ log, part }: Pick<ConverterContext, 'log' | 'part'>
     const reason = counts.size < MAX_REASONS || counts.has(given) ? given : 'Further fields are affected';
     const count = (counts.get(reason) ?? 0) + 1;
     counts.set(reason, count);
-    if (Number.isInteger(Math.log10(count))) log.warn(`the ${part} converter discards data`, { reason, count });
+    if (Number.isInteger(Math.log10(count)))
+      log.warn(`the ${part} converter discards data`, { reason, count });
   };
 }
 
@@ -41,7 +42,12 @@ function structCheck(schema: Schema, replacesNull: boolean, discard: Discard, pa
   };
 }
 
-function nonNullCheck(schema: Schema, replacesNull: boolean, discard: Discard, path: string): Check | undefined {
+function nonNullCheck(
+  schema: Schema,
+  replacesNull: boolean,
+  discard: Discard,
+  path: string,
+): Check | undefined {
   if (schema.type === 'struct') return structCheck(schema, replacesNull, discard, path);
   if (schema.type === 'float32' || schema.type === 'float64') {
     return (value) => {

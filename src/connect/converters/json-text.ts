@@ -43,7 +43,9 @@ export function isRounded(text: string): boolean {
 function plainNumber(text: string, discard?: (reason: string) => void): number | bigint {
   const integer = int64Of(text) ?? (/^-?\d{19,1000}$/.test(text) ? BigInt(text) : undefined);
   if (integer === undefined && discard !== undefined && isRounded(text))
-    discard('A number without a schema is rounded to float64: write it as a string, or as a Decimal with a schema');
+    discard(
+      'A number without a schema is rounded to float64: write it as a string, or as a Decimal with a schema',
+    );
   return integer ?? Number(text);
 }
 

@@ -33,11 +33,21 @@ interface Options extends JsonOptions {
 }
 
 function writerOf(schema: Schema, options: Options): JsonWriter {
-  return reportingDiscards(jsonWriter(schema, options), schema, options.replaceNullWithDefault, options.discard);
+  return reportingDiscards(
+    jsonWriter(schema, options),
+    schema,
+    options.replaceNullWithDefault,
+    options.discard,
+  );
 }
 
 function readerOf(schema: Schema, { replaceNullWithDefault, discard }: Options): JsonReader {
-  return reportingDiscards(jsonReader(schema, replaceNullWithDefault), schema, replaceNullWithDefault, discard);
+  return reportingDiscards(
+    jsonReader(schema, replaceNullWithDefault),
+    schema,
+    replaceNullWithDefault,
+    discard,
+  );
 }
 
 function parse(bytes: Buffer, parser: (text: string) => unknown): unknown {
@@ -180,7 +190,11 @@ export const JsonConverter = converter({
       ? [{ key: 'schema.content', message: 'schema.content is not supported: remove it.' }]
       : [],
   create({ schemasEnable, schemasCacheSize, decimalFormat, replaceNullWithDefault }, context) {
-    const options = { replaceNullWithDefault, numericDecimals: decimalFormat.toUpperCase() === 'NUMERIC', discard: discardLog(context) };
+    const options = {
+      replaceNullWithDefault,
+      numericDecimals: decimalFormat.toUpperCase() === 'NUMERIC',
+      discard: discardLog(context),
+    };
     return schemasEnable ? new EnvelopeJson(options, schemasCacheSize) : new PlainJson(options);
   },
 });

@@ -134,7 +134,12 @@ function scalarReading(protoType: string, name: string, discard: Discard): Readi
   };
 }
 
-function messageReading(type: protobuf.Type, params: Params, expansion: Expansion, discard: Discard): Reading {
+function messageReading(
+  type: protobuf.Type,
+  params: Params,
+  expansion: Expansion,
+  discard: Discard,
+): Reading {
   const time = TIMES.get(type.fullName);
   if (time !== undefined) {
     const read = (value: unknown): number => {
@@ -271,7 +276,8 @@ function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean
     const value = given ?? (useDefaults || !schema.optional ? schema.default : null);
     if (!isNull(value)) return write(value);
     if (!schema.optional) throw new DataError(`Field ${field.name} is required, but is null`);
-    if (!keepsNull) discard(`Field ${field.name} gets its zero value in place of null, because it has no presence`);
+    if (!keepsNull)
+      discard(`Field ${field.name} gets its zero value in place of null, because it has no presence`);
     return null;
   };
 }

@@ -132,7 +132,8 @@ class RegistryConverter implements Converter {
       (registered) => {
         registered.checkReadRules(this.config.refuseReadRules);
         if (this.decoders.size >= MAX_CACHED) this.decoders.clear();
-        const create = (): Decode => this.format.decoder(this.ofOwnType(registered), this.discardOf(registered));
+        const create = (): Decode =>
+          this.format.decoder(this.ofOwnType(registered), this.discardOf(registered));
         return getOrPut(this.decoders, id, create)(bytes, { idHeader });
       },
       (error: unknown) => Promise.reject(toReaders(error)),
@@ -215,7 +216,10 @@ class RegistryConverter implements Converter {
       isOwnSchema,
       discard,
     );
-    return this.placingId(registered, reportingDiscards(encode, schema, config.replaceNullWithDefault, discard));
+    return this.placingId(
+      registered,
+      reportingDiscards(encode, schema, config.replaceNullWithDefault, discard),
+    );
   }
 
   private discardOf({ label }: Registered): Discard {

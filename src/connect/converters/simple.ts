@@ -44,7 +44,9 @@ export const StringConverter = converter({
         const isInvalid =
           encoding === 'utf16le' ? bytes.length % 2 === 1 : value.includes('\ufffd') && !isUtf8(bytes);
         if (isInvalid)
-          discard(`Bytes that are not ${converterEncoding} are lost: set converter.encoding, or use ByteArrayConverter`);
+          discard(
+            `Bytes that are not ${converterEncoding} are lost: set converter.encoding, or use ByteArrayConverter`,
+          );
         return { schema: OPTIONAL_STRING, value };
       },
     };

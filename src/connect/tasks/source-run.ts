@@ -262,7 +262,9 @@ export class SourceRun {
   private async send(task: SourceTask, poll: Poll): Promise<void> {
     const { session } = this;
     const { keepsTransactionOpen } = poll;
-    const { records, encoded, origins } = await this.spreadMarkers(await this.prepare(task, poll.records ?? []));
+    const { records, encoded, origins } = await this.spreadMarkers(
+      await this.prepare(task, poll.records ?? []),
+    );
     const advances = poll.advances.filter((position) => this.deniedTopics?.isPaused(position) !== true);
     const last = advances.at(-1) ?? records.at(-1);
     if (last === undefined) {
@@ -365,7 +367,8 @@ export class SourceRun {
         const partitions = producer.partitionsFor(record.topic, { signal: session.signal });
         const { length } = await session.wait(partitions, `the partitions of ${record.topic}`);
         const headers = [{ key: MARKER_HEADER, value: Buffer.from(`${length}`) }];
-        for (let partition = 0; partition < length; partition++) encoded.push({ ...record, partition, headers });
+        for (let partition = 0; partition < length; partition++)
+          encoded.push({ ...record, partition, headers });
       } else encoded.push(record);
       while (origins.length < encoded.length) origins.push(origin);
     }

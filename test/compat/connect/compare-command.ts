@@ -10,7 +10,10 @@ export function runCompare(
   flags: readonly string[],
   { copy = 'copy', copyUser = user }: { copy?: string; copyUser?: string } = {},
 ): Promise<Outcome> {
-  const urls = [`postgresql://${user}@${host}:${port}/postgres`, `postgresql://${copyUser}@${host}:${port}/${copy}`];
+  const urls = [
+    `postgresql://${user}@${host}:${port}/postgres`,
+    `postgresql://${copyUser}@${host}:${port}/${copy}`,
+  ];
   return run(process.execPath, [join(root, 'bin/streamkeeper'), 'connector', 'compare', ...urls, ...flags], {
     env: { SOURCE_PGPASSWORD: password, COPY_PGPASSWORD: password },
     mayFail: true,

@@ -178,10 +178,7 @@ export class MigratingApplication {
       () =>
         `UPDATE ${name} SET ${column} = ${this.value(type)} WHERE ${column} IS NULL; ${alter} ALTER ${column} SET NOT NULL`,
       () => `${alter} ADD UNIQUE (id, ${column}), ADD CHECK (id > 0)`,
-      () =>
-        hasKey
-          ? `${alter} DROP CONSTRAINT ${name}_pkey, ${addKey} (id)`
-          : undefined,
+      () => (hasKey ? `${alter} DROP CONSTRAINT ${name}_pkey, ${addKey} (id)` : undefined),
       () => {
         table.ids.length = 0;
         return `TRUNCATE ${name}`;

@@ -74,12 +74,18 @@ export class ReplicaRig {
   async replaceWorker(): Promise<void> {
     await this.running?.stop('SIGKILL');
     const { bootstrap, workspace } = this;
-    this.running = await startOurConnect(this.toolbox, { bootstrap, workspace, config: WORKER, args: ['--log-level', 'info'] });
+    this.running = await startOurConnect(this.toolbox, {
+      bootstrap,
+      workspace,
+      config: WORKER,
+      args: ['--log-level', 'info'],
+    });
   }
 
   /** Waits until the current worker runs all tasks. */
   async awaitTasks(): Promise<void> {
-    const runsHere = (task: TaskReport): boolean => task.state === 'RUNNING' && this.worker.url.endsWith(task.worker_id);
+    const runsHere = (task: TaskReport): boolean =>
+      task.state === 'RUNNING' && this.worker.url.endsWith(task.worker_id);
     await until('the tasks', async () => (await this.tasks()).every(runsHere), { everyMs: 250 });
   }
 

@@ -38,7 +38,10 @@ async function check(toolbox: Toolbox, postgres: Postgres): Promise<void> {
     `CREATE ROLE reader LOGIN PASSWORD '${postgres.password}' IN ROLE pg_read_all_data; ALTER TABLE keyless ENABLE ROW LEVEL SECURITY`,
     'copy',
   );
-  assert.match(await compare(1, [], { copyUser: 'reader' }), /keyless +unverified.*row-level security.*3 of 4/s);
+  assert.match(
+    await compare(1, [], { copyUser: 'reader' }),
+    /keyless +unverified.*row-level security.*3 of 4/s,
+  );
 
   await postgres.query(
     `UPDATE large SET id = 0 WHERE id = 9999; UPDATE large SET note = NULL WHERE id = 5; INSERT INTO keyless VALUES (1);
@@ -70,13 +73,17 @@ async function check(toolbox: Toolbox, postgres: Postgres): Promise<void> {
   });
   // The copy catches up with the earlier changes, and lags behind a new one.
   await postgres.query('INSERT INTO large VALUES (-1)');
-  await postgres.query(`UPDATE large SET id = 9999 WHERE id = 0; UPDATE large SET note = '' WHERE id = 5`, 'copy');
+  await postgres.query(
+    `UPDATE large SET id = 9999 WHERE id = 0; UPDATE large SET note = '' WHERE id = 5`,
+    'copy',
+  );
   await waiting;
 }
 
 export const connectPostgresCompareScenario: Scenario = {
   name: 'connect, compare PostgreSQL tables',
-  shows: '`connector compare` accepts equal values of other types, names differing keys, and waits for a lagging copy',
+  shows:
+    '`connector compare` accepts equal values of other types, names differing keys, and waits for a lagging copy',
   fullOnly: true,
   async run({ toolbox }) {
     for (const version of POSTGRES_VERSIONS) {

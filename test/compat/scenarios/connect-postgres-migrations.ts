@@ -67,7 +67,8 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
   const application = new MigratingApplication(client, new SimRandom(seed));
   const appending = new AppendingApplication(rig, client, new SimRandom(seed + 2_000_000));
   let excluded = 'none';
-  const keyedTables = (): string[] => application.tableNames.filter((name) => name.startsWith('t') && name !== excluded);
+  const keyedTables = (): string[] =>
+    application.tableNames.filter((name) => name.startsWith('t') && name !== excluded);
   const capture = (): Promise<void> =>
     putConnector(
       rig.worker,
@@ -150,10 +151,12 @@ export const connectPostgresMigrationsScenarios: readonly Scenario[] = POSTGRES_
   async run(context) {
     const failures: string[] = [];
     for (const seed of SEEDS) {
-      const outcome = await ReplicaRig.run(context.toolbox, version, (rig) => run(rig, seed)).catch((error: unknown) => {
-        failures.push(`${error}`);
-        return `${error}`;
-      });
+      const outcome = await ReplicaRig.run(context.toolbox, version, (rig) => run(rig, seed)).catch(
+        (error: unknown) => {
+          failures.push(`${error}`);
+          return `${error}`;
+        },
+      );
       context.say(outcome);
     }
     assert.equal(failures.length, 0, failures.join('\n'));

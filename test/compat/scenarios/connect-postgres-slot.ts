@@ -91,7 +91,11 @@ async function runsHeartbeatAction({ postgres, open }: Bed): Promise<void> {
   await source.close();
 }
 
-async function reportsAbsentStandby(postgres: Postgres, source: SourceTest, progress: ProgressTracker): Promise<void> {
+async function reportsAbsentStandby(
+  postgres: Postgres,
+  source: SourceTest,
+  progress: ProgressTracker,
+): Promise<void> {
   await capturesInsert(postgres, source);
   await postgres.query(`SELECT pg_create_physical_replication_slot('standby', true)`);
   await postgres.query(`ALTER SYSTEM SET synchronized_standby_slots = 'standby'`);
@@ -142,7 +146,8 @@ async function monitorsSlot({ postgres, version, open }: Bed): Promise<void> {
     await postgres.query('ALTER SYSTEM RESET synchronous_standby_names');
     await postgres.query('SELECT pg_reload_conf()');
     await until('the status recovers', () => progress.report().failing_resource_count === 0);
-    if (version >= 17) await reportsAbsentStandby(postgres, await open({ ...settings, 'slot.failover': 'true' }), progress);
+    if (version >= 17)
+      await reportsAbsentStandby(postgres, await open({ ...settings, 'slot.failover': 'true' }), progress);
   } finally {
     await application.end();
     await monitor.close(true);

@@ -64,7 +64,10 @@ describe('converters report what they discard', () => {
 
   it('JsonConverter reports a number without a schema only if a digit is lost', async () => {
     const { converter, reasons } = await open('JsonConverter', { 'schemas.enable': 'false' });
-    converter.toConnect('t', Buffer.from('[0.10000000000000001,1.50000000000000000000,12345678901234567890]'));
+    converter.toConnect(
+      't',
+      Buffer.from('[0.10000000000000001,1.50000000000000000000,12345678901234567890]'),
+    );
     assert.equal(reasons.length, 0);
     converter.toConnect('t', Buffer.from('9007199254740993.5'));
     assert.match(reasons.join(), /rounded/);
@@ -76,7 +79,10 @@ describe('converters report what they discard', () => {
       message Order { google.protobuf.Timestamp at = 1; uint64 id = 2; map<string, Line> lines = 3; }
       message Line { int32 size = 1; }`;
     const [at, id, lines] = ['0a021001', '10ffffffffffffffffff01', '1a070a016112024801'];
-    await converter.toConnect('t', await framed('PROTOBUF', schema, Buffer.from(`00${at}${id}${lines}`, 'hex')));
+    await converter.toConnect(
+      't',
+      await framed('PROTOBUF', schema, Buffer.from(`00${at}${id}${lines}`, 'hex')),
+    );
     assert.match(reasons.join(), /^Field number 9 of Line .*Timestamp is truncated.*id becomes negative/);
   });
 

@@ -244,7 +244,13 @@ it("pgvector and PostGIS values have Debezium's form", () => {
 });
 
 it("replica mode sends PostgreSQL's text for types that Debezium's forms would change or omit", () => {
-  const texts = { interval: 'P1M', varbit: '0011', numeric: 'NaN', timetz: '10:00:00+02', circle: '<(0,0),1>' };
+  const texts = {
+    interval: 'P1M',
+    varbit: '0011',
+    numeric: 'NaN',
+    timetz: '10:00:00+02',
+    circle: '<(0,0),1>',
+  };
   for (const [type, text] of Object.entries(texts)) {
     const mapping = mapType({ name: type, modifier: -1 }, configOf({ 'replica.mode': 'true' }));
     assert.equal(mapping?.parse(text), text);

@@ -113,7 +113,9 @@ export class FileImporter {
       this.readers.set(filename, reader);
       const records = await reader.read(path, stat).catch(async (error: unknown) => {
         if (!(error instanceof FileChangedError && (await reader.isNewFile(path)))) throw error;
-        context.log.warn(`${filename} is a new file with the name of an imported one. Reading it from the start`);
+        context.log.warn(
+          `${filename} is a new file with the name of an imported one. Reading it from the start`,
+        );
         this.readers.set(filename, new FileReader(config, context, filename, { position: 0 }));
         return [];
       });

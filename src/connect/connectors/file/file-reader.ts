@@ -122,7 +122,9 @@ export class FileReader {
     // The same content may be being copied again.
     if (this.unchangedMs < FINISHED_WAIT_MS || this.seen.size === 0) return false;
     const { removed, first_position: position, first_checksum: checksum } = this.offset ?? {};
-    return removed === true || (typeof position === 'number' && !(await this.recognizes(path, position, checksum)));
+    return (
+      removed === true || (typeof position === 'number' && !(await this.recognizes(path, position, checksum)))
+    );
   }
 
   /** Whether the file at `path` has the content that was read. */
@@ -350,7 +352,12 @@ export class FileReader {
     // The size tells the next task whether the file has grown.
     const mayBeFinished =
       position < size && !this.hasGrown && this.config.lastLineWaitMs === null && this.lastLineWaitMs >= 0;
-    const sourceOffset = { position, checksum: chunk.checksum(position), ...this.firstRecord(chunk), ...(mayBeFinished && { size }) };
+    const sourceOffset = {
+      position,
+      checksum: chunk.checksum(position),
+      ...this.firstRecord(chunk),
+      ...(mayBeFinished && { size }),
+    };
     const last = records.at(-1);
     if (last?.sourceOffset.position === position) records[records.length - 1] = { ...last, sourceOffset };
     else context.advance({ sourcePartition, sourceOffset });

@@ -63,7 +63,10 @@ async function withCursors(
 ): Promise<void> {
   const [source, copy] = [new RowCursor(databases.source, 'source'), new RowCursor(databases.copy, 'copy')];
   try {
-    for (const opened of await Promise.allSettled([source.open(projections.source), copy.open(projections.copy)]))
+    for (const opened of await Promise.allSettled([
+      source.open(projections.source),
+      copy.open(projections.copy),
+    ]))
       if (opened.status === 'rejected') throw opened.reason;
     await use(source, copy);
   } finally {
@@ -129,7 +132,8 @@ export async function compareDatabases(
   };
   options.onProgress(0, total);
   const readings: Reading[] = [];
-  for (const plan of plans) readings.push(await readTable(databases, { plan, differing: undefined }, options, onRow));
+  for (const plan of plans)
+    readings.push(await readTable(databases, { plan, differing: undefined }, options, onRow));
   const endMs = env.clock.monotonicMs() + options.maxWaitMs;
   const mayCatchUp = ({ result }: Reading): boolean =>
     result.status === 'different' && hasDifferentRows(result) && env.clock.monotonicMs() < endMs;

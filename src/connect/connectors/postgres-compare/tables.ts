@@ -124,17 +124,27 @@ function planOf(source: Table, copy: Table, isExcluded: (column: string) => bool
 }
 
 /** Refuses a pattern that matches none of `names`, so that a misspelled table is not taken to be equal. */
-function matcher(flag: string, patterns: readonly string[], names: readonly string[]): (name: string) => boolean {
+function matcher(
+  flag: string,
+  patterns: readonly string[],
+  names: readonly string[],
+): (name: string) => boolean {
   const expressions = patterns.map((pattern) => {
     const expression = wholeMatch(flag, pattern, { ignoresCase: true });
     if (names.some((name) => expression.test(name))) return expression;
-    throw new ConfigError(`${flag} ${pattern} matches nothing in the source: write a whole name, such as ${names[0]}`);
+    throw new ConfigError(
+      `${flag} ${pattern} matches nothing in the source: write a whole name, such as ${names[0]}`,
+    );
   });
   return (name) => expressions.some((expression) => expression.test(name));
 }
 
 /** Throws ConfigError. */
-export function planTables(sources: readonly Table[], copies: readonly Table[], selection: Selection): TablePlan[] {
+export function planTables(
+  sources: readonly Table[],
+  copies: readonly Table[],
+  selection: Selection,
+): TablePlan[] {
   if (sources.length === 0) throw new ConfigError('the source has no tables: check the database in its URL');
   if (!/^[^{}]+\.[^{}]+$/.test(selection.copyName.replace(/\{(schema|table)\}/g, '$1')))
     throw new ConfigError('write --copy-name as SCHEMA.TABLE, which may contain {schema} and {table}');

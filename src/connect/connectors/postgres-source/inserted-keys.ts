@@ -19,7 +19,13 @@ export function insertedKeysAfter(keys: string, change: StreamedChange, isEmitte
 }
 
 /** The values that were sent are not stored, so the rows count as stale. */
-export function recognizeInserts(keys: string, table: TableDescription, rows: readonly MergedRow[]): MergedRow[] {
+export function recognizeInserts(
+  keys: string,
+  table: TableDescription,
+  rows: readonly MergedRow[],
+): MergedRow[] {
   const lines = new Set(keys.split('\n'));
-  return rows.map((row) => (!row.streamed && lines.has(lineOf(table, row.values)) ? { ...row, streamed: 'stale' } : row));
+  return rows.map((row) =>
+    !row.streamed && lines.has(lineOf(table, row.values)) ? { ...row, streamed: 'stale' } : row,
+  );
 }

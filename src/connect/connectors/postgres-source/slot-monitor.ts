@@ -28,7 +28,10 @@ const MATCHES_ANY_STANDBY = `SELECT WHERE current_setting('synchronous_standby_n
 /** The waits of the slot's server process that stop the stream. They are reported after this many checks without progress. */
 const STALLED_CHECKS = 2;
 const STALLS = new Map([
-  ['WaitForStandbyConfirmation', 'a standby in synchronized_standby_slots: start it, or remove it from that setting'],
+  [
+    'WaitForStandbyConfirmation',
+    'a standby in synchronized_standby_slots: start it, or remove it from that setting',
+  ],
   ['Lock', 'a lock: find its holder with pg_blocking_pids'],
 ]);
 
