@@ -191,3 +191,13 @@ for (const [what, isSeenMissing, text, expected, errors] of [
     assert.deepEqual([await bed.read(source), bed.errors.size], [[], errors]);
   });
 }
+
+test('imports the last row of a new CSV file with an old name and no last line break', async (bed) => {
+  bed.append('/in/a', 'n\n1');
+  const source = await bed.source({ file: '/in', format: 'csv' });
+  assert.deepEqual(await bed.read(source), [{ n: '1' }]);
+  bed.env.disk.remove('/in/a');
+  await bed.read(source);
+  bed.append('/in/a', 'n\n2\n3');
+  assert.deepEqual([...(await bed.read(source)), ...(await bed.read(source))], [{ n: '2' }, { n: '3' }]);
+});

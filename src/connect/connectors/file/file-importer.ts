@@ -116,7 +116,10 @@ export class FileImporter {
         context.log.warn(
           `${filename} is a new file with the name of an imported one. Reading it from the start`,
         );
-        this.readers.set(filename, new FileReader(config, context, filename, { position: 0 }));
+        this.readers.set(
+          filename,
+          new FileReader(config, context, filename, { position: 0, size: stat.size }),
+        );
         return [];
       });
       if (records === undefined) reader.setRemoved(false);
