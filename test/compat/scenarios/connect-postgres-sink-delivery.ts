@@ -180,11 +180,26 @@ async function writesWithoutOffsetsTable(rig: Rig): Promise<void> {
 
 async function publishesNoOffsets(rig: Rig): Promise<void> {
   const { postgres } = rig;
-  await postgres.query('CREATE SCHEMA shared; CREATE TABLE shared.published (id int); CREATE PUBLICATION everything FOR ALL TABLES');
+  await postgres.query(
+    'CREATE SCHEMA shared; CREATE TABLE shared.published (id int); CREATE PUBLICATION everything FOR ALL TABLES',
+  );
   await rig.send('published', [{ id: 1 }]);
-  await rig.sink('published', { topics: 'published', 'connection.url': `${postgres.jdbcUrl()}?currentSchema=shared` });
-  await rig.has('(SELECT next_offset AS id FROM shared.streamkeeper_sink_offsets) AS offsets', '1');
-  await rig.has("(SELECT tablename AS id FROM pg_publication_tables WHERE schemaname = 'shared') AS names", 'published');
+  await rig.sink('published', {
+    topics: 'published',
+    'connection.url': `${postgres.jdbcUrl()}?currentSchema=shared`,
+  });
+  await rig.has('shared.published', '1');
+  // Kafka has no offset after the first record, and the crash empties unlogged tables.
+  await rig.worker.stop('SIGKILL');
+  await postgres.kill();
+  await postgres.start();
+  rig.worker = await rig.startWorker();
+  await rig.send('published', [{ id: 2 }]);
+  await rig.has('shared.published', '1,2');
+  await rig.has(
+    "(SELECT tablename AS id FROM pg_publication_tables WHERE schemaname = 'shared') AS names",
+    'published',
+  );
 }
 
 async function sharesPooler(rig: Rig): Promise<void> {

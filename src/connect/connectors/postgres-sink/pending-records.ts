@@ -3,7 +3,7 @@ import type { SinkRecord } from '../../core/record.ts';
 
 type Place = SinkRecord['original'];
 
-export const partitionOf = ({ topic, partition }: Place): string => `${topic}-${partition}`;
+export const partitionOf = ({ topic, partition }: Omit<Place, 'offset'>): string => `${topic}-${partition}`;
 
 /** The records of a `put`, and which of them are to be written. */
 export class PendingRecords {

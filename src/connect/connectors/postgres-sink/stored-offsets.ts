@@ -7,6 +7,7 @@ import { causeOf, isTransient } from '../postgres/connection.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
 import type { Options } from './config.ts';
 import { type Database, DDL_LOCK } from './database.ts';
+import { type OffsetRow, readBackups, writeBackups } from './offset-backups.ts';
 import { type PendingRecords, partitionOf } from './pending-records.ts';
 
 const TABLE = `TABLE IF NOT EXISTS ${OFFSETS_TABLE} (kafka_cluster text, consumer_group text, topic text, partition integer,
@@ -14,7 +15,8 @@ const TABLE = `TABLE IF NOT EXISTS ${OFFSETS_TABLE} (kafka_cluster text, consume
 /** The order prevents deadlocks between tasks. */
 const UPSERT = `INSERT INTO ${OFFSETS_TABLE} AS t SELECT * FROM json_populate_recordset(NULL::${OFFSETS_TABLE}, $1)
   ORDER BY topic, partition ON CONFLICT (kafka_cluster, consumer_group, topic, partition) DO UPDATE SET`;
-const LOCK = `${UPSERT} epoch = t.epoch RETURNING topic, partition, epoch, next_offset`;
+const LOCK = `${UPSERT} epoch = t.epoch RETURNING topic, partition, epoch, next_offset,
+  (SELECT relpersistence = 'u' FROM pg_class WHERE oid = '${OFFSETS_TABLE}'::regclass) AS "isUnlogged"`;
 const STORE = `${UPSERT} epoch = excluded.epoch, next_offset = excluded.next_offset`;
 /** The epoch of a row that was inserted only to lock it. */
 const NO_EPOCH = '';
@@ -46,12 +48,16 @@ async function publishesNewTables(client: PostgresClient): Promise<boolean> {
 }
 
 /** A subscriber stops at the first change of a table that it lacks. An unlogged table is never published. */
-async function createTable(client: PostgresClient, { offsetsStorage, creates }: Options, log: Log): Promise<void> {
+async function createTable(
+  client: PostgresClient,
+  { offsetsStorage, creates }: Options,
+  log: Log,
+): Promise<void> {
   const isUnlogged = offsetsStorage === 'auto' && !creates && (await publishesNewTables(client));
   await client.query(`${DDL_LOCK}; CREATE ${isUnlogged ? 'UNLOGGED ' : ''}${TABLE}`);
   if (isUnlogged)
-    log.warn(
-      `Created ${OFFSETS_TABLE} as an unlogged table, because a publication would include it. A crash or failover of PostgreSQL empties it, and records may then be repeated or missing. To prevent that, create it on all subscribers and run ALTER TABLE ${OFFSETS_TABLE} SET LOGGED`,
+    log.info(
+      `Created ${OFFSETS_TABLE} as an unlogged table, because a publication would include it. Large objects keep its offsets through a crash`,
     );
 }
 
@@ -87,6 +93,7 @@ export class StoredOffsets {
   private readonly log: Log;
   private readonly suffix: string;
   private readonly partitions = new Map<string, Partition>();
+  private isUnlogged = false;
 
   constructor(client: PostgresClient, control: SinkPartitionControl, log: Log, isReplica: boolean) {
     this.suffix = isReplica ? REPLICA_SUFFIX : '';
@@ -105,10 +112,23 @@ export class StoredOffsets {
           checkpoint: this.control.checkpoint(first),
           next: first.offset,
         });
-    const { rows } = await this.client.query<Place & { epoch: string; next_offset: string }>(LOCK, [
+    const { rows } = await this.client.query<OffsetRow & { isUnlogged: boolean }>(LOCK, [
       this.json(NO_EPOCH),
     ]);
-    const byPartition = new Map(rows.map((row) => [partitionOf(row), { ...row, epoch: row.epoch.replace(REPLICA_SUFFIX, ''), isReplica: row.epoch.endsWith(REPLICA_SUFFIX) }]));
+    this.isUnlogged = rows.some(({ isUnlogged }) => isUnlogged);
+    const stored = rows.filter(({ epoch }) => epoch !== NO_EPOCH);
+    const backups =
+      this.isUnlogged && stored.length < rows.length ? await readBackups(this.client, this.json()) : [];
+    const byPartition = new Map(
+      [...backups, ...stored].map((row) => [
+        partitionOf(row),
+        {
+          ...row,
+          epoch: row.epoch.replace(REPLICA_SUFFIX, ''),
+          isReplica: row.epoch.endsWith(REPLICA_SUFFIX),
+        },
+      ]),
+    );
     // Only the owner of a partition can commit, so a task that has lost it cannot replace the epoch of its successor.
     if ([...partitions].some(([key, { checkpoint }]) => byPartition.get(key)?.epoch !== checkpoint.epoch))
       await this.control.commit();
@@ -153,6 +173,7 @@ export class StoredOffsets {
     for (const [key, partition] of this.partitions)
       partition.next = Math.max(partition.next, ends.get(key) ?? 0);
     await this.client.query(STORE, [this.json()]);
+    if (this.isUnlogged) await writeBackups(this.client, this.json());
     return () => {
       for (const [key, end] of ends) this.partitions.get(key)?.checkpoint.setStored(end);
     };
