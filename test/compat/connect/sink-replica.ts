@@ -35,11 +35,24 @@ class SourceTable {
   async send(generation: number, items: readonly Item[], partition = 0): Promise<void> {
     const { topic, table, hasKey } = this;
     const [key = ''] = Object.keys(this.columns);
-    const columns = Object.entries(this.columns).map(([name, type]) => ({ name, type, modifier: -1, schema: { type: 'string', optional: true } }));
-    const marker = { generation, columns, key: hasKey ? [key] : [], source: { name: 's', db: 'd', schema: 'public', table } };
+    const columns = Object.entries(this.columns).map(([name, type]) => ({
+      name,
+      type,
+      modifier: -1,
+      schema: { type: 'string', optional: true },
+    }));
+    const marker = {
+      generation,
+      columns,
+      key: hasKey ? [key] : [],
+      source: { name: 's', db: 'd', schema: 'public', table },
+    };
     const encode = (item: Item) =>
       typeof item === 'string'
-        ? { value: JSON.stringify({ phase: item, ...marker }), headers: [{ key: MARKER_HEADER, value: `${this.partitions}` }] }
+        ? {
+            value: JSON.stringify({ phase: item, ...marker }),
+            headers: [{ key: MARKER_HEADER, value: `${this.partitions}` }],
+          }
         : {
             key: hasKey ? JSON.stringify({ [key]: item[key] }) : null,
             value: JSON.stringify(item),
@@ -55,7 +68,9 @@ const withOldRow = (table: string): string =>
 
 async function deletesAfterAllPartitions(rig: Rig): Promise<void> {
   const source = await SourceTable.create(rig, 'split', 2);
-  await rig.postgres.query(`${withOldRow('split')} CREATE TABLE heir () INHERITS (split); INSERT INTO heir VALUES (8)`);
+  await rig.postgres.query(
+    `${withOldRow('split')} CREATE TABLE heir () INHERITS (split); INSERT INTO heir VALUES (8)`,
+  );
   await source.send(2, ['start', { id: 1 }, 'end']);
   await rig.sink('split', { ...REPLICA, topics: 'split', 'tasks.max': '2' });
   await rig.has('split', '1,8,9');
@@ -82,8 +97,11 @@ async function keepsRowsAfterGaps(rig: Rig): Promise<void> {
       return await admin.deleteRecords([{ topic: 'gaps', partition: 0, beforeOffset: offset }]);
     },
     (offset) => {
-      const offsets = [{ partition: { kafka_topic: 'gaps', kafka_partition: 0 }, offset: { kafka_offset: offset } }];
-      const change = async (): Promise<boolean> => (await worker.call('PATCH', '/connectors/gaps/offsets', { offsets })).status === 200;
+      const offsets = [
+        { partition: { kafka_topic: 'gaps', kafka_partition: 0 }, offset: { kafka_offset: offset } },
+      ];
+      const change = async (): Promise<boolean> =>
+        (await worker.call('PATCH', '/connectors/gaps/offsets', { offsets })).status === 200;
       return until('the change of the offset', change, WAIT);
     },
     async () => {
@@ -120,7 +138,8 @@ async function keepsRowsAfterGaps(rig: Rig): Promise<void> {
 
 async function followsMigrations(rig: Rig): Promise<void> {
   const source = await SourceTable.create(rig, 'migrated');
-  const has = (rows: string): Promise<unknown> => rig.has('(SELECT to_jsonb(t)::text AS id FROM migrated t) AS texts', rows);
+  const has = (rows: string): Promise<unknown> =>
+    rig.has('(SELECT to_jsonb(t)::text AS id FROM migrated t) AS texts', rows);
   await rig.postgres.query(`${withOldRow('migrated')} ALTER TABLE migrated ADD own int DEFAULT 0`);
   await rig.sink('migrated', { ...REPLICA, topics: 'migrated' });
   // A stale row has the first unique value, and a current row the second.
@@ -141,6 +160,40 @@ async function followsMigrations(rig: Rig): Promise<void> {
   await has('{"k": 2, "own": 0}');
 }
 
+async function exchangesUniqueValues(rig: Rig): Promise<void> {
+  const source = await SourceTable.create(rig, 'swapped', 2);
+  const has = (rows: string): Promise<unknown> =>
+    rig.has('(SELECT concat(id, v, own) AS id FROM swapped) AS texts', rows);
+  await rig.postgres.query('CREATE TABLE swapped (id int PRIMARY KEY, v text UNIQUE, own json)');
+  await rig.sink('swapped', { ...REPLICA, topics: 'swapped', 'tasks.max': '2' });
+  await source.send(1, ['start', { id: 1, v: 'a' }, 'end'], 0);
+  await source.send(1, ['start', { id: 2, v: 'b' }, 'end'], 1);
+  await has('1a,2b');
+  await rig.postgres.query('UPDATE swapped SET own = json_build_array(id)');
+  await source.send(1, [{ id: 1, v: 'b' }], 0);
+  await source.send(1, [{ id: 2, v: 'a' }], 1);
+  await has('1b[1],2a[2]');
+
+  // A held row gets later changes, is reported by a restarted task, and returns without another record.
+  await source.send(1, [
+    { id: 3, v: 'a' },
+    { id: 4, v: 'a' },
+    { id: 5, v: 'c' },
+  ]);
+  await has('1b[1],2a[2],5c');
+  await source.send(1, [
+    { id: 3, v: 'b' },
+    { id: 4, op: 'd', source: { connector: 'postgresql' } },
+    { id: 5, v: 'd' },
+  ]);
+  await has('1b[1],2a[2],5d');
+  await rig.sink('swapped', { ...REPLICA, topics: 'swapped' });
+  await shows(rig, 'swapped', /Rows wait.* 1 of public.swapped .*swapped_v_key/);
+  await rig.postgres.query('ALTER TABLE swapped DROP CONSTRAINT swapped_v_key');
+  await has('1b[1],2a[2],3b,5d');
+  await shows(rig, 'swapped', /^RUNNING $/);
+}
+
 async function isolatesTables(rig: Rig): Promise<void> {
   const { postgres } = rig;
   const [keyless, checked, child] = [
@@ -151,11 +204,17 @@ async function isolatesTables(rig: Rig): Promise<void> {
   await postgres.query(`CREATE TABLE checked (id int PRIMARY KEY CONSTRAINT small CHECK (id < 2), v text);
     CREATE TABLE child (id int PRIMARY KEY REFERENCES checked, v text); CREATE TABLE plain (id int PRIMARY KEY);
     CREATE ROLE copier LOGIN PASSWORD 'copier'; GRANT ALL ON ALL TABLES IN SCHEMA public TO copier`);
-  const settings = { ...REPLICA, topics: 'keyless,checked,child,plain', 'connection.user': 'copier', 'connection.password': 'copier' };
+  const settings = {
+    ...REPLICA,
+    topics: 'keyless,checked,child,plain',
+    'connection.user': 'copier',
+    'connection.password': 'copier',
+  };
   await assert.rejects(rig.sink('isolated', settings), /foreign key child_id_fkey on child/);
   await postgres.query('GRANT SET ON PARAMETER session_replication_role TO copier');
   keyless.hasKey = false;
-  for (const source of [keyless, checked, child]) await source.send(1, ['start', { id: 1 }, { id: 2 }, 'end']);
+  for (const source of [keyless, checked, child])
+    await source.send(1, ['start', { id: 1 }, { id: 2 }, 'end']);
   await rig.send('plain', [{ id: 1 }]);
   await rig.sink('isolated', settings);
   await rig.has('child', '1,2');
@@ -171,5 +230,12 @@ async function isolatesTables(rig: Rig): Promise<void> {
 }
 
 export async function checkReplicaSink(rig: Rig): Promise<void> {
-  for (const check of [deletesAfterAllPartitions, keepsRowsAfterGaps, followsMigrations, isolatesTables]) await check(rig);
+  for (const check of [
+    deletesAfterAllPartitions,
+    keepsRowsAfterGaps,
+    followsMigrations,
+    exchangesUniqueValues,
+    isolatesTables,
+  ])
+    await check(rig);
 }

@@ -23,4 +23,3 @@ export const WAIT = { withinMs: 60_000, everyMs: 100 };
 
 export const shows = (rig: Rig, name: string, trace: RegExp): Promise<unknown> =>
   until(`${trace} in the status`, async () => trace.test(await taskStatus(rig.worker, name)), WAIT);
-

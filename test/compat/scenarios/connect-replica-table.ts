@@ -26,7 +26,8 @@ async function followGuide(postgres: Postgres, worker: ConnectWorker, page: stri
       const pairs = [...lines.matchAll(/^(.+?)=(.*)$/gm)].map((match) => match.slice(1));
       await putConnector(worker, firstLine.slice('name='.length), Object.fromEntries(pairs));
       hasSink ||= firstLine === 'name=orders-copy';
-    } else for (const database of firstLine.match(/shop|reports/g) ?? []) await postgres.query(text, database);
+    } else
+      for (const database of firstLine.match(/shop|reports/g) ?? []) await postgres.query(text, database);
     if (!hasSink) continue;
     // The next block completes this migration, once the sink has written the earlier changes.
     const isPartial = blocks[at + 1]?.startsWith('-- reports');
@@ -56,11 +57,15 @@ export const connectReplicaTableScenario: Scenario = {
       const workspace = new Workspace('connect-replica');
       let worker: ConnectWorker | undefined;
       try {
-        if (at === 0) results.push(`extensions: ${(await checkSinkMigrations(postgres)).join(', ') || 'none installed'}`);
+        if (at === 0)
+          results.push(`extensions: ${(await checkSinkMigrations(postgres)).join(', ') || 'none installed'}`);
         for (const database of ['shop', 'reports']) await postgres.query(`CREATE DATABASE ${database}`);
         worker = await startOurConnect(context.toolbox, { bootstrap, workspace, group: `replica-${at}` });
         // The guides share a broker.
-        const page = readFileSync(repositoryPath(guide), 'utf8').replace(/^(?:topic\.prefix|topics)=/gm, `$&guide${at}-`);
+        const page = readFileSync(repositoryPath(guide), 'utf8').replace(
+          /^(?:topic\.prefix|topics)=/gm,
+          `$&guide${at}-`,
+        );
         results.push(`${guide}: equal tables after ${await followGuide(postgres, worker, page)} steps`);
       } finally {
         await worker?.stop();

@@ -84,7 +84,14 @@ it('a column that rounds is in the status until its type changes, unless roundin
 });
 
 it('a declared length is kept if a longer value goes to a dead letter topic', () => {
-  const column = { name: 'code', type: 'varchar', declared: 'varchar(2)', modifier: 6, isArray: false, isDomain: false };
+  const column = {
+    name: 'code',
+    type: 'varchar',
+    declared: 'varchar(2)',
+    modifier: 6,
+    isArray: false,
+    isDomain: false,
+  };
   const change = { record: { value: { op: 'c', source: { connector: 'postgresql' } } } } as Change;
   const widerType = (hasDeadLetters: boolean) =>
     new ColumnFit({ evolves: true, roundingMode: 'auto', hasDeadLetters } as Options, {} as never).widerType(

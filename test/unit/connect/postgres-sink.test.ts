@@ -54,7 +54,11 @@ describe('the PostgreSQL sink', () => {
   });
 
   it('skips a repeated row only if it would be appended', () => {
-    const repeated = { ...record, key: 1, headers: [{ key: '__streamkeeper.repeated', value: 'a migration' }] };
+    const repeated = {
+      ...record,
+      key: 1,
+      headers: [{ key: '__streamkeeper.repeated', value: 'a migration' }],
+    };
     const upsert = (mode: string) => options({ 'insert.mode': 'upsert', 'pk.mode': mode });
     for (const appends of [options({}), upsert('kafka')]) {
       assert.match(`${skipReasonOf(repeated, appends)}`, /a migration/);
@@ -68,7 +72,11 @@ describe('the PostgreSQL sink', () => {
     const conflicts = { 'insert.mode': 'insert', 'delete.enabled': 'false', 'errors.tolerance': 'all' };
     for (const [key, value] of Object.entries(conflicts))
       assert.throws(() => options({ 'replica.mode': 'true', [key]: value }), { key });
-    const { creates, evolves } = options({ 'replica.mode': 'true', 'insert.mode': 'UPSERT', 'auto.evolve': 'false' });
+    const { creates, evolves } = options({
+      'replica.mode': 'true',
+      'insert.mode': 'UPSERT',
+      'auto.evolve': 'false',
+    });
     assert.deepEqual([creates, evolves], [true, false]);
   });
 

@@ -76,7 +76,8 @@ export function quotedName(name: string): string {
   return quoteIdentifier(name);
 }
 
-export const columnNameOf = (field: string, { foldsCase }: Options): string => (foldsCase ? field.toLowerCase() : field);
+export const columnNameOf = (field: string, { foldsCase }: Options): string =>
+  foldsCase ? field.toLowerCase() : field;
 
 function tableFormatOf(topic: string, { tablesByTopic, tableFormat, keepsDots }: Options): string {
   if (tablesByTopic.size === 0) return keepsDots ? tableFormat.replaceAll('${topic}', topic) : tableFormat;
@@ -156,14 +157,22 @@ export function isWritten(topic: string, name: string, { included, excluded }: O
 }
 
 /** Why the record is counted as skipped instead of being written, if it is. */
-export function skipReasonOf(record: SinkRecord, { insertMode, keyMode, isReplica }: Options): string | undefined {
+export function skipReasonOf(
+  record: SinkRecord,
+  { insertMode, keyMode, isReplica }: Options,
+): string | undefined {
   if (isReplica) {
     const isKeyless = (record.key ?? null) === null && !(isEnvelope(record.value) && record.value.op === 't');
-    return isKeyless ? 'a replica needs records with a key: add a primary key to the source table' : undefined;
+    return isKeyless
+      ? 'a replica needs records with a key: add a primary key to the source table'
+      : undefined;
   }
   // With the offset as its key, an upsert also appends.
   const reason = insertMode === 'insert' || keyMode === 'kafka' ? repeatReasonOf(record) : undefined;
-  return reason && `the source may have sent the row before (${reason}): to apply such rows, use insert.mode=upsert with pk.mode=record_key`;
+  return (
+    reason &&
+    `the source may have sent the row before (${reason}): to apply such rows, use insert.mode=upsert with pk.mode=record_key`
+  );
 }
 
 /** Returns undefined for a record that the configuration ignores. Throws DataError. */

@@ -128,10 +128,12 @@ function readsAivenKeys({ settings }: Pick<PluginContext, 'settings'>): boolean 
 }
 
 export function settingWarnings(context: Pick<PluginContext, 'settings'>): ConfigProblem[] {
-  const warnings = AIVEN_KEYS.filter((key) => key in context.settings && !readsAivenKeys(context)).map((key) => ({
-    key,
-    message: `${key} has no effect: it applies only to PostgresSink and Aiven's class`,
-  }));
+  const warnings = AIVEN_KEYS.filter((key) => key in context.settings && !readsAivenKeys(context)).map(
+    (key) => ({
+      key,
+      message: `${key} has no effect: it applies only to PostgresSink and Aiven's class`,
+    }),
+  );
   const key = 'constraint.wait.ms';
   if (key in context.settings && context.settings['replica.mode']?.trim().toLowerCase() === 'true')
     warnings.push({ key, message: `${key} has no effect: a replica waits without a limit` });
@@ -215,7 +217,8 @@ export function optionsOf(given: Config, { settings }: Pick<PluginContext, 'sett
   return {
     isReplica: config.replicaMode,
     hasDeadLetters:
-      settings['errors.tolerance']?.trim() === 'all' && Boolean(settings['errors.deadletterqueue.topic.name']?.trim()),
+      settings['errors.tolerance']?.trim() === 'all' &&
+      Boolean(settings['errors.deadletterqueue.topic.name']?.trim()),
     tableFormat,
     keepsDots: /^io\.(?:confluent|aiven)\.|^JdbcSink/.test(className),
     database: /\/\/[^/]+\/([^?]+)/.exec(config.connectionUrl)?.[1],

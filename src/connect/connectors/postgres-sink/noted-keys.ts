@@ -28,15 +28,21 @@ export async function forgetKeys(client: PostgresClient, table: string): Promise
   await client.query(`DELETE FROM ${KEYS_TABLE} WHERE target = $1`, [table]);
 }
 
-export async function deleteStaleRows(client: PostgresClient, table: Table, key: readonly string[]): Promise<number> {
+export async function deleteStaleRows(
+  client: PostgresClient,
+  table: Table,
+  key: readonly string[],
+): Promise<number> {
   // The statistics lack the new keys, and a plan for few keys would take quadratic time.
   await client.query('SET LOCAL enable_nestloop = off');
-  const { rowCount } = await client.query(`DELETE FROM ${ownRows(table)} AS t WHERE ${isStale(table.name, key)}`);
+  const { rowCount } = await client.query(
+    `DELETE FROM ${ownRows(table)} AS t WHERE ${isStale(table.name, key)}`,
+  );
   await client.query('SET LOCAL enable_nestloop TO DEFAULT');
   return rowCount ?? 0;
 }
 
-/** Deletes the stale rows that have the run's values in the violated unique index. The snapshot could not end otherwise. */
+/** Deletes the stale rows that have the run's values in the violated unique index. That is faster than holding each new row. */
 export async function deleteStaleConflicts(
   client: PostgresClient,
   table: Table,

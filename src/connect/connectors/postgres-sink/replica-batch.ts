@@ -6,6 +6,7 @@ import { generationOf, markerOf, SUPERSEDED } from '../postgres/replica-protocol
 import { tableOf, tableOfRecord } from './changes.ts';
 import type { Options } from './config.ts';
 import { type Database, inSavepoint } from './database.ts';
+import { discardStatement, releaseHeldRows, tablesWithHeldRows } from './held-rows.ts';
 import { deleteStaleRows, forgetKeys } from './noted-keys.ts';
 import type { PendingRecords } from './pending-records.ts';
 import { ReplicaSchema } from './replica-schema.ts';
@@ -16,6 +17,7 @@ import {
   type Entry,
   type Marker,
   noteOrigin,
+  notesKeys,
   problemOf,
   type ReplicaState,
 } from './replica-state.ts';
@@ -56,6 +58,8 @@ export class ReplicaBatch {
   readonly noting = new Map<string, Table>();
   /** The records whose columns a start marker has already given to their table. */
   readonly described = new Set<SinkRecord>();
+  /** Whether held rows may remain after `finish`. */
+  hasHeldRows = false;
   private readonly parts: Parts;
   private readonly database: Database;
   private readonly pending: PendingRecords;
@@ -81,7 +85,9 @@ export class ReplicaBatch {
         const target = await readTarget(await this.database.begin(), configured);
         group.name = target.name;
         if (target.triggers !== null)
-          throw new RetriableError(`writes to ${target.name} would fire ${target.triggers}: ${TRIGGERS_REMEDY}`);
+          throw new RetriableError(
+            `writes to ${target.name} would fire ${target.triggers}: ${TRIGGERS_REMEDY}`,
+          );
         const state = (await this.startGenerations(group, target)) ?? target.state;
         if (state !== null) this.omitSuperseded(group, state);
       } catch (cause) {
@@ -103,23 +109,30 @@ export class ReplicaBatch {
         group.locked = { state, stored: JSON.stringify(state) };
         for (const entry of group.entries) noteOrigin(state, entry);
         this.omitSuperseded(group, state);
-        if (state.isOpen && state.notedKeyTypes !== undefined)
-          this.noting.set(group.name, await this.existing(client, group.name));
+        if (notesKeys(state)) this.noting.set(group.name, await this.existing(client, group.name));
       });
     }
   }
 
   /** Stores the markers that the written rows have reached, and ends the snapshots that are complete. */
   async finish(client: PostgresClient): Promise<void> {
+    const holding = await tablesWithHeldRows(
+      client,
+      [...this.groups.values()].map(({ name }) => name),
+    );
+    this.hasHeldRows = holding.size > 0;
     for (const group of this.groups.values()) {
       if (group.locked === undefined) continue;
       const { name, entries, locked } = group;
       const { state } = locked;
       const written = currentEntries(state, entries).filter(({ record }) => this.pending.has(record));
       const isComplete = advance(state, written);
-      if (JSON.stringify(state) !== locked.stored)
+      // The keys of held rows are not noted, so they return after the stale rows are deleted.
+      const releases = holding.has(name) && !notesKeys(state);
+      if (releases || JSON.stringify(state) !== locked.stored)
         await this.attempt(client, group, async () => {
           if (isComplete) await this.complete(client, name, state);
+          if (releases) await releaseHeldRows(client, await this.existing(client, name));
           if (!state.isOpen) await forgetKeys(client, name);
           await storeState(client, name, state);
         });
@@ -199,6 +212,7 @@ export class ReplicaBatch {
       columns: source.columns.map(({ name, type, modifier }) => ({ name, type, modifier })),
     };
     await forgetKeys(client, target.name);
+    await client.query(discardStatement(target.name));
   }
 
   private async complete(client: PostgresClient, name: string, state: ReplicaState): Promise<void> {
@@ -237,7 +251,8 @@ export class ReplicaBatch {
 
   private postpone({ name, entries }: Group, cause: unknown): void {
     const error = waitingError(name, cause);
-    for (const { record } of entries) if (this.pending.has(record)) this.pending.postpone(record.original, error);
+    for (const { record } of entries)
+      if (this.pending.has(record)) this.pending.postpone(record.original, error);
     this.parts.status.failed(name, error);
   }
 }

@@ -48,7 +48,8 @@ const UNCONVERTIBLE_STATE = /^(?:2[23]|42804)/;
 const isSameSet = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((name) => b.includes(name));
 
-const familyOf = (type: string): string => type.replace(/^(_?)varchar$/, '$1text').replace(/^int[24]$/, 'int8');
+const familyOf = (type: string): string =>
+  type.replace(/^(_?)varchar$/, '$1text').replace(/^int[24]$/, 'int8');
 
 /** Gives a replica table the columns and key of a snapshot's start marker. */
 export class ReplicaSchema {
@@ -64,7 +65,9 @@ export class ReplicaSchema {
 
   async describe(marker: Marker, topic: string): Promise<SourceTable> {
     const { options } = this;
-    const fields = marker.columns.filter(({ name }) => marker.key.includes(name) || isWritten(topic, name, options));
+    const fields = marker.columns.filter(
+      ({ name }) => marker.key.includes(name) || isWritten(topic, name, options),
+    );
     const { rows } = await this.client.query<{ declared: string | null }>(TYPES, [
       fields.map(({ type }) => type),
       fields.map(({ modifier }) => modifier),
@@ -97,7 +100,9 @@ export class ReplicaSchema {
   /** Columns and keys that are not in `previous` belong to the user, and stay. */
   async alter(table: Table, source: SourceTable, previous: Layout | undefined): Promise<void> {
     const alter = `ALTER TABLE ${table.name}`;
-    const [primary] = (await this.client.query<{ name: string; columns: string[] }>(PRIMARY_KEY, [table.name])).rows;
+    const [primary] = (
+      await this.client.query<{ name: string; columns: string[] }>(PRIMARY_KEY, [table.name])
+    ).rows;
     const isKeyChanged = previous !== undefined && !isSameSet(previous.key, source.key);
     const dropsKey = isKeyChanged && primary !== undefined && isSameSet(primary.columns, previous.key);
     const plan: Alteration[] = [];
@@ -120,7 +125,12 @@ export class ReplicaSchema {
     if (applied.length > 0) this.log.info(`Altered ${table.name} for a new snapshot: ${applied.join('; ')}`);
   }
 
-  private columnPlan(table: Table, wanted: SourceColumn, isKey: boolean, previous: Layout | undefined): Alteration[] {
+  private columnPlan(
+    table: Table,
+    wanted: SourceColumn,
+    isKey: boolean,
+    previous: Layout | undefined,
+  ): Alteration[] {
     const alter = `ALTER TABLE ${table.name}`;
     const name = quotedName(wanted.name);
     const column = table.columns.get(wanted.name);
@@ -134,7 +144,9 @@ export class ReplicaSchema {
       const prepare = isKey ? `TRUNCATE ${ownRows(table)}` : allowNull;
       plan.push({
         statement: `${alter} ${retype} ${name}::text::${wanted.declared}`,
-        ...(previous && { fallback: `${prepare}; ${alter} ALTER COLUMN ${name} DROP DEFAULT, ${retype} NULL` }),
+        ...(previous && {
+          fallback: `${prepare}; ${alter} ALTER COLUMN ${name} DROP DEFAULT, ${retype} NULL`,
+        }),
       });
     }
     return plan;
@@ -147,7 +159,9 @@ export class ReplicaSchema {
     const before = previous?.columns.find(({ name }) => name === wanted.name);
     if (before !== undefined) return before.type !== wanted.type || before.modifier !== wanted.modifier;
     // The user may have chosen another size. A value that does not fit still widens the column.
-    return this.options.evolves && wanted.isKnown && !column.isDomain && familyOf(type) !== familyOf(wanted.type);
+    return (
+      this.options.evolves && wanted.isKnown && !column.isDomain && familyOf(type) !== familyOf(wanted.type)
+    );
   }
 
   /** Returns the SQL that has succeeded. */
@@ -158,10 +172,14 @@ export class ReplicaSchema {
     } catch (cause) {
       const state = sqlState(cause);
       if (state === undefined) throw cause;
-      if (fallback !== undefined && UNCONVERTIBLE_STATE.test(state)) return this.apply({ statement: fallback });
-      throw new RetriableError(`${statement} failed: ${causeOf(cause)}. Remove the cause, or alter the table yourself`, {
-        cause,
-      });
+      if (fallback !== undefined && UNCONVERTIBLE_STATE.test(state))
+        return this.apply({ statement: fallback });
+      throw new RetriableError(
+        `${statement} failed: ${causeOf(cause)}. Remove the cause, or alter the table yourself`,
+        {
+          cause,
+        },
+      );
     }
   }
 }

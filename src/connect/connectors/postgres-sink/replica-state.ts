@@ -45,7 +45,8 @@ export interface ReplicaState {
 
 const PROBLEMS = {
   noKey: 'is not copied, because its source table has no key: add a primary key there',
-  noMode: 'may keep deleted rows, because its records have no generation: set replica.mode=true on the source',
+  noMode:
+    'may keep deleted rows, because its records have no generation: set replica.mode=true on the source',
   incomplete:
     'may differ from its source, because the sink has not read its latest snapshot completely: request a snapshot',
   retyped: 'may keep deleted rows, because its key was altered during a snapshot: request another snapshot',
@@ -54,6 +55,8 @@ const PROBLEMS = {
 export function initialState(topic: string): ReplicaState {
   return { topic, generation: 0, partitionCount: 0, partitions: {}, isOpen: false };
 }
+
+export const notesKeys = (state: ReplicaState): boolean => state.isOpen && state.notedKeyTypes !== undefined;
 
 export function problemOf(table: string, state: ReplicaState): string | undefined {
   const { topic, source, sharedWith } = state;
@@ -76,7 +79,11 @@ export function noteOrigin(state: ReplicaState, { record, marker }: Entry): void
   if (state.sharedWith !== undefined) state.isOpen = false;
 }
 
-export function beginGeneration(state: ReplicaState, marker: Marker, notedKeyTypes: string | undefined): void {
+export function beginGeneration(
+  state: ReplicaState,
+  marker: Marker,
+  notedKeyTypes: string | undefined,
+): void {
   state.generation = marker.generation;
   state.partitionCount = marker.partitions;
   state.partitions = {};
@@ -114,7 +121,11 @@ export function advance(state: ReplicaState, entries: readonly Entry[]): boolean
   return true;
 }
 
-function applyMarker(state: ReplicaState, marker: Marker, { partition, offset }: SinkRecord['original']): void {
+function applyMarker(
+  state: ReplicaState,
+  marker: Marker,
+  { partition, offset }: SinkRecord['original'],
+): void {
   const known = state.partitions[partition];
   if (marker.phase === 'start') {
     state.partitions[partition] = { start: known?.start ?? offset, phase: 'reading' };

@@ -1,7 +1,7 @@
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
-import { KEYS_TABLE, SNAPSHOTS_TABLE } from '../postgres/offsets-table.ts';
+import { HELD_TABLE, KEYS_TABLE, SNAPSHOTS_TABLE } from '../postgres/offsets-table.ts';
 import { type Database, DDL_LOCK } from './database.ts';
 import { initialState, type ReplicaState } from './replica-state.ts';
 import { FIRING_TRIGGERS } from './replica-triggers.ts';
@@ -17,7 +17,9 @@ export interface Target {
 
 const CREATE = `
   CREATE TABLE IF NOT EXISTS ${SNAPSHOTS_TABLE} (target text PRIMARY KEY, open_topic text, state jsonb NOT NULL);
-  CREATE TABLE IF NOT EXISTS ${KEYS_TABLE} (target text, key_hash bytea, PRIMARY KEY (target, key_hash))`;
+  CREATE TABLE IF NOT EXISTS ${KEYS_TABLE} (target text, key_hash bytea, PRIMARY KEY (target, key_hash));
+  CREATE TABLE IF NOT EXISTS ${HELD_TABLE} (target text, key_hash bytea, connector text NOT NULL, cells jsonb NOT NULL, error text,
+    PRIMARY KEY (target, key_hash))`;
 
 const TARGET = `
   SELECT name, (${FIRING_TRIGGERS}) AS triggers,
@@ -27,27 +29,27 @@ const TARGET = `
     quote_ident(coalesce(n.nspname::text, parts[cardinality(parts) - 1], current_schema())) AS schema_name,
     format('%s.%I', schema_name, parts[cardinality(parts)]) AS name`;
 
-async function hasTables(client: PostgresClient): Promise<boolean> {
+export async function hasReplicaTables(client: PostgresClient): Promise<boolean> {
   const { rowCount } = await client.query(
-    'SELECT DISTINCT tablename FROM pg_tables WHERE tablename IN ($1, $2) AND schemaname = ANY (current_schemas(false))',
-    [SNAPSHOTS_TABLE, KEYS_TABLE],
+    'SELECT DISTINCT tablename FROM pg_tables WHERE tablename IN ($1, $2, $3) AND schemaname = ANY (current_schemas(false))',
+    [SNAPSHOTS_TABLE, KEYS_TABLE, HELD_TABLE],
   );
-  return rowCount === 2;
+  return rowCount === 3;
 }
 
 export async function prepareReplicaTables(database: Database): Promise<void> {
   try {
     await database.alter(async (client) => {
-      if (await hasTables(client)) return;
+      if (await hasReplicaTables(client)) return;
       await client.query(DDL_LOCK);
       // Without its noted keys, a snapshot in progress would delete rows that it has sent.
-      if (!(await hasTables(client)))
+      if (!(await hasReplicaTables(client)))
         await client.query(`${CREATE}; DELETE FROM ${SNAPSHOTS_TABLE} WHERE open_topic IS NOT NULL`);
     });
   } catch (cause) {
     if (isTransient(cause)) throw cause;
     throw new Error(
-      `the sink cannot create the tables ${SNAPSHOTS_TABLE} and ${KEYS_TABLE} (${causeOf(cause)}): grant CREATE on their schema`,
+      `the sink cannot create the tables ${SNAPSHOTS_TABLE}, ${KEYS_TABLE} and ${HELD_TABLE} (${causeOf(cause)}): grant CREATE on their schema`,
       { cause },
     );
   }
@@ -58,7 +60,11 @@ export async function readTarget(client: PostgresClient, table: string): Promise
 }
 
 /** No other task writes the table until the transaction ends. */
-export async function lockState(client: PostgresClient, target: string, topic: string): Promise<ReplicaState> {
+export async function lockState(
+  client: PostgresClient,
+  target: string,
+  topic: string,
+): Promise<ReplicaState> {
   const { rows } = await client.query(
     `INSERT INTO ${SNAPSHOTS_TABLE} AS t VALUES ($1, NULL, $2) ON CONFLICT (target) DO UPDATE SET state = t.state RETURNING state`,
     [target, JSON.stringify(initialState(topic))],

@@ -5,9 +5,10 @@ import { DataError, RetriableError } from '../../core/errors.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import type { Options } from './config.ts';
 import { inSavepoint } from './database.ts';
+import { discardStatement, holdStatement, markHeld } from './held-rows.ts';
 import { deleteStaleConflicts, noteKeys } from './noted-keys.ts';
 import { type PendingRecords, partitionOf } from './pending-records.ts';
-import { type Row, type Run, runsOf, type Statement, statementOf } from './statements.ts';
+import { keyOf, type Row, type Run, runsOf, type Statement, statementOf } from './statements.ts';
 import { describeFailure, type TableStatus, waitingError } from './table-status.ts';
 import type { Table } from './tables.ts';
 
@@ -19,6 +20,7 @@ export const UNAVAILABLE_STATE = /^(?:55P03|42P01|42703|42704|3F000)$/;
 const CONNECTION_STATE = /^(?:08|57P|25P03)/;
 const FOREIGN_KEY_VIOLATION = '23503';
 const UNIQUE_VIOLATION = '23505';
+const EXCLUSION_VIOLATION = '23P01';
 /** The client's timeout applies to a whole round trip. */
 const STATEMENTS_PER_ROUND_TRIP = 250;
 
@@ -45,22 +47,6 @@ const CHECK: readonly Step[] = [
   { text: 'SET CONSTRAINTS ALL DEFERRED' },
 ];
 
-function stepsOf(run: Run, notesKeys: boolean): Step[] {
-  const step = { text: statementOf(run), values: run.flatMap((row) => row.parameters), run };
-  // PostgreSQL does not truncate a table that has pending checks.
-  if (run[0].action === 'truncate') return [...CHECK, step];
-  return notesKeys && run[0].action !== 'delete' ? [step, { run, ...noteKeys(run) }] : [step];
-}
-
-/** Whether `later` deletes the row, or writes all of its columns again. */
-function replaces(later: Row, row: Row): boolean {
-  return (
-    later.table === row.table &&
-    (later.action === 'delete' || (later.action === 'upsert' && !later.isPartial)) &&
-    row.parameters.slice(0, row.keyCount).every((value, at) => value === later.parameters[at])
-  );
-}
-
 /** Writes rows in their order, and finds those that are bad or must wait. */
 export class RowWriter {
   private readonly options: Options;
@@ -74,21 +60,23 @@ export class RowWriter {
     { readonly offset: number; readonly untilMs: number; isOver: boolean }
   >();
 
-  constructor(
-    options: Options,
-    context: SinkContext,
-    status: TableStatus,
-  ) {
+  constructor(options: Options, context: SinkContext, status: TableStatus) {
     this.options = options;
     this.context = context;
     this.status = status;
   }
 
   /** Tries all rows at once. After a failure it halves the range until a row fails alone. */
-  async write(client: PostgresClient, all: readonly Row[], pending: PendingRecords, noting?: ReadonlyMap<string, Table>): Promise<void> {
+  async write(
+    client: PostgresClient,
+    all: readonly Row[],
+    pending: PendingRecords,
+    noting?: ReadonlyMap<string, Table>,
+  ): Promise<void> {
     this.noting = noting;
     const violating = new Set<string>();
     let rows = all.filter(({ record }) => pending.has(record) && !pending.omitted.has(record));
+    if (this.options.isReplica) rows = await markHeld(client, rows);
     let size = rows.length;
     for (let row = rows[0]; row !== undefined; row = rows[0]) {
       size = Math.min(size, rows.length);
@@ -100,7 +88,8 @@ export class RowWriter {
         this.postponeTable(rows, failure, pending);
         rows = rows.filter(({ record }) => pending.has(record));
       } else if (size > 1) size = Math.ceil(size / 2);
-      else if (this.options.isReplica) rows = await this.resolve(client, [row, ...rows.slice(1)], failure.cause, pending);
+      else if (this.options.isReplica)
+        rows = await this.resolve(client, [row, ...rows.slice(1)], failure.cause, pending);
       else {
         const written = failure.run === undefined ? await this.writeWithLaterRows(client, rows) : 0;
         if (written === 0) {
@@ -115,25 +104,33 @@ export class RowWriter {
         this.waits.delete(partitionOf(record.original));
   }
 
-  /** A replica drops no row: it removes the conflict of the first row, or waits. Returns the rows that remain to be written. */
-  private async resolve(client: PostgresClient, rows: Run, failure: unknown, pending: PendingRecords): Promise<Row[]> {
+  /** A replica drops no row: it removes the first row's conflict, holds the row, or waits. Returns the rows that remain to be written. */
+  private async resolve(
+    client: PostgresClient,
+    rows: Run,
+    cause: unknown,
+    pending: PendingRecords,
+  ): Promise<Row[]> {
     const [row, ...later] = rows;
-    let cause = failure;
-    if (sqlState(cause) === UNIQUE_VIOLATION && row.action !== 'delete') {
+    const state = sqlState(cause);
+    if (
+      (state === UNIQUE_VIOLATION || state === EXCLUSION_VIOLATION) &&
+      row.keyCount > 0 &&
+      row.action !== 'delete' &&
+      !row.isHeld
+    ) {
       const table = this.noting?.get(row.table);
       const [run = rows] = runsOf(rows, this.options.maxRows);
-      try {
-        if (table && (await inSavepoint(client, () => deleteStaleConflicts(client, table, run, failure))) > 0)
-          return [...rows];
-      } catch (error) {
-        cause = error;
-      }
-      // A faster partition may have given the value to its next owner. The delete releases the row's earlier values.
-      if (later.some((one) => replaces(one, row))) {
-        const { columns, parameters, keyCount } = row;
-        const key = { columns: columns.slice(0, keyCount), parameters: parameters.slice(0, keyCount) };
-        return [{ ...row, ...key, action: 'delete' }, ...later];
-      }
+      // If the delete fails, for example on a bad value of a later row, holding the row has the same result.
+      if (
+        table &&
+        (await inSavepoint(client, () => deleteStaleConflicts(client, table, run, cause)).catch(() => 0)) > 0
+      )
+        return [...rows];
+      const key = keyOf(row);
+      return rows.map((one) =>
+        one.table === row.table && keyOf(one) === key ? { ...one, isHeld: true } : one,
+      );
     }
     const error = waitingError(row.table, cause);
     pending.postpone(row.record.original, error);
@@ -195,12 +192,22 @@ export class RowWriter {
     return !wait.isOver;
   }
 
+  private stepsOf(run: Run): Step[] {
+    const { table, action, isHeld } = run[0];
+    if (isHeld) return [{ run, ...holdStatement(run[0], this.context.name) }];
+    const step = { text: statementOf(run), values: run.flatMap((row) => row.parameters), run };
+    // PostgreSQL does not truncate a table that has pending checks.
+    if (action === 'truncate')
+      return [...CHECK, step, ...(this.options.isReplica ? [{ run, text: discardStatement(table) }] : [])];
+    return this.noting?.has(table) && action !== 'delete' ? [step, { run, ...noteKeys(run) }] : [step];
+  }
+
   /** Writes the rows and checks deferred constraints. After a failure, none of the rows is written. */
   private async attempt(client: PostgresClient, rows: readonly Row[]): Promise<Failure | undefined> {
     const runs = runsOf(rows, this.options.maxRows);
     const steps: Step[] = [
       { text: 'SAVEPOINT attempt' },
-      ...runs.flatMap((run) => stepsOf(run, this.noting?.has(run[0].table) === true)),
+      ...runs.flatMap((run) => this.stepsOf(run)),
       ...CHECK,
       { text: 'RELEASE attempt' },
     ];

@@ -12,8 +12,10 @@ export interface Row {
   readonly columns: readonly string[];
   readonly keyCount: number;
   readonly parameters: readonly (string | null)[];
-  /** Whether the record omits an unchanged value. */
-  readonly isPartial?: boolean;
+  /** All columns of the table, by name. */
+  readonly tableColumns?: ReadonlyMap<string, unknown>;
+  /** Whether the change applies to a replica's held rows instead of the table. */
+  readonly isHeld?: boolean;
   /** Whether an upsert also assigns the key, because equal keys can be spelled differently. */
   readonly assignsKey?: boolean;
 }
@@ -25,6 +27,8 @@ export interface Statement {
 
 export const literal = (text: string): string => `E'${text.replace(/['\\]/g, '$&$&')}'`;
 
+export const keyOf = ({ parameters, keyCount }: Row): string => JSON.stringify(parameters.slice(0, keyCount));
+
 /** Rows that one statement writes. */
 export type Run = readonly [Row, ...Row[]];
 
@@ -33,6 +37,8 @@ const MAX_PARAMETERS = 65_535;
 
 function isSameStatement(a: Row, b: Row): boolean {
   return (
+    !a.isHeld &&
+    !b.isHeld &&
     a.table === b.table &&
     a.action === b.action &&
     a.keyCount === b.keyCount &&

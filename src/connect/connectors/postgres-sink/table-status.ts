@@ -9,7 +9,9 @@ const statusName = (table: string): string => table.replaceAll('"', '');
 
 export function describeFailure(table: string | undefined, cause: unknown): string {
   const remedy =
-    sqlState(cause) === NO_UNIQUE_INDEX ? ': insert.mode=upsert needs a primary key on the columns of pk.fields' : '';
+    sqlState(cause) === NO_UNIQUE_INDEX
+      ? ': insert.mode=upsert needs a primary key on the columns of pk.fields'
+      : '';
   return `${table === undefined ? 'a record' : `the table ${table}`} cannot be written: ${causeOf(cause)}${remedy}`;
 }
 

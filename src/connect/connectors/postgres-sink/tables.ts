@@ -75,7 +75,11 @@ export class Tables {
     if (rows[0] === undefined) return undefined;
     this.seen.add(name);
     for (const column of rows) this.fit.refresh(column.table, column);
-    return { name: rows[0].table, isPartitioned: rows[0].isPartitioned, columns: new Map(rows.map((column) => [column.name, column])) };
+    return {
+      name: rows[0].table,
+      isPartitioned: rows[0].isPartitioned,
+      columns: new Map(rows.map((column) => [column.name, column])),
+    };
   }
 
   fits(change: Change, table: Table): boolean {
@@ -89,7 +93,9 @@ export class Tables {
   requireColumns(change: Change, table: Table): void {
     const missing = [...change.keys, ...change.values].find((cell) => !table.columns.has(this.nameOf(cell)));
     if (missing !== undefined)
-      throw new RetriableError(`the table ${table.name} has lost the column ${missing.name}: add it, and request a snapshot`);
+      throw new RetriableError(
+        `the table ${table.name} has lost the column ${missing.name}: add it, and request a snapshot`,
+      );
   }
 
   /** Creates the table, or returns undefined if the change needs none. */
@@ -230,7 +236,7 @@ export class Tables {
       columns,
       keyCount: keys.length,
       parameters,
-      isPartial: unchanged.length > 0,
+      tableColumns: table.columns,
       assignsKey: this.options.isReplica && hasSpellings(columns.slice(0, keys.length), table),
     };
   }

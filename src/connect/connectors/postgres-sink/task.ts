@@ -6,6 +6,7 @@ import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import { type Change, changeOf, skipReasonOf } from './changes.ts';
 import type { Connection, Options } from './config.ts';
 import { Database } from './database.ts';
+import { HeldRowsMonitor } from './held-rows-monitor.ts';
 import { PendingRecords } from './pending-records.ts';
 import { ReplicaBatch } from './replica-batch.ts';
 import { prepareReplicaTables } from './replica-store.ts';
@@ -23,6 +24,7 @@ export class PostgresSinkTask implements SinkTask {
   private readonly tables: Tables;
   private readonly writer: RowWriter;
   private readonly status: TableStatus;
+  private readonly heldRows: HeldRowsMonitor | undefined;
   private database: Database | undefined;
   private storesOffsets = false;
 
@@ -33,6 +35,9 @@ export class PostgresSinkTask implements SinkTask {
     this.tables = new Tables(options, context);
     this.status = new TableStatus(context.progress);
     this.writer = new RowWriter(options, context, this.status);
+    this.heldRows = options.isReplica
+      ? new HeldRowsMonitor(connection, context, this.tables, this.status)
+      : undefined;
   }
 
   async put(records: readonly SinkRecord[], signal: AbortSignal): Promise<void> {
@@ -52,17 +57,23 @@ export class PostgresSinkTask implements SinkTask {
 
   close(): void {
     this.disconnect();
+    this.heldRows?.close();
     this.status.close();
   }
 
   private async write(database: Database, pending: PendingRecords, signal: AbortSignal): Promise<void> {
     const { options, context, tables, status } = this;
     const { partitions, log } = context;
-    const replica = options.isReplica ? new ReplicaBatch({ options, context, tables, status }, database, pending) : undefined;
+    const replica = options.isReplica
+      ? new ReplicaBatch({ options, context, tables, status }, database, pending)
+      : undefined;
     await replica?.prepare();
     const rows = await this.rowsOf(database, pending, replica);
     const client = await database.begin();
-    const offsets = this.storesOffsets && partitions ? new StoredOffsets(client, partitions, log, options.isReplica) : undefined;
+    const offsets =
+      this.storesOffsets && partitions
+        ? new StoredOffsets(client, partitions, log, options.isReplica)
+        : undefined;
     await offsets?.lock(pending);
     await replica?.lock(client, offsets);
     await this.writer.write(client, rows, pending, replica?.noting);
@@ -75,6 +86,7 @@ export class PostgresSinkTask implements SinkTask {
     signal.throwIfAborted();
     await database.end('COMMIT');
     onCommit?.();
+    if (replica?.hasHeldRows) this.heldRows?.request();
     this.report(replica?.records() ?? rows, pending);
   }
 
@@ -109,7 +121,11 @@ export class PostgresSinkTask implements SinkTask {
     return database;
   }
 
-  private async rowsOf(database: Database, pending: PendingRecords, replica: ReplicaBatch | undefined): Promise<Row[]> {
+  private async rowsOf(
+    database: Database,
+    pending: PendingRecords,
+    replica: ReplicaBatch | undefined,
+  ): Promise<Row[]> {
     // Read for each batch, so that a changed table needs no restart.
     const known = new Map<string, Table | undefined>();
     const unavailable = new Map<string, unknown>();
@@ -174,7 +190,9 @@ export class PostgresSinkTask implements SinkTask {
   /** The error with which the table's records wait. Throws `cause` if it ends the batch instead. */
   private tableError(table: string | undefined, cause: unknown): unknown {
     if (UNAVAILABLE_STATE.test(sqlState(cause) ?? ''))
-      return new RetriableError(`the table ${table} cannot be created or altered: ${causeOf(cause)}`, { cause });
+      return new RetriableError(`the table ${table} cannot be created or altered: ${causeOf(cause)}`, {
+        cause,
+      });
     if (!this.options.isReplica && !isErrorOf(cause, RetriableError)) throw cause;
     return waitingError(table, cause);
   }
