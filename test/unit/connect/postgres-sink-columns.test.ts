@@ -83,7 +83,7 @@ it('a column that rounds is in the status until its type changes, unless roundin
   assert.throws(() => failingCounts('exact'), /would round/);
 });
 
-it('a declared length is kept if a longer value goes to a dead letter topic', () => {
+it('a declared length is widened for a change event, unless rounding.mode is round', () => {
   const column = {
     name: 'code',
     type: 'varchar',
@@ -93,13 +93,13 @@ it('a declared length is kept if a longer value goes to a dead letter topic', ()
     isDomain: false,
   };
   const change = { record: { value: { op: 'c', source: { connector: 'postgresql' } } } } as Change;
-  const widerType = (hasDeadLetters: boolean) =>
-    new ColumnFit({ evolves: true, roundingMode: 'auto', hasDeadLetters } as Options, {} as never).widerType(
+  const widerType = (roundingMode: string) =>
+    new ColumnFit({ evolves: true, roundingMode } as Options, {} as never).widerType(
       change,
       { name: 'code', schema: { type: 'string' }, value: 'abc' },
       column,
     );
-  assert.deepEqual([widerType(true), widerType(false)], [undefined, 'text']);
+  assert.deepEqual([widerType('round'), widerType('auto')], [undefined, 'text']);
 });
 
 it('vectors and geometries without schemas become the text of their column', () => {

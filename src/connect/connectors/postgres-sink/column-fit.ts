@@ -31,9 +31,8 @@ export class ColumnFit {
     if (!this.options.evolves || this.options.roundingMode === 'round' || column.isDomain) return undefined;
     const misfit = misfitOf(cell.value, cell.schema, column);
     if (misfit === undefined) return undefined;
-    // Events do not show a declared limit. A user has chosen one that rounds, or one that sends records to the dead letter topic.
-    const isChosen = column.modifier >= 0 && (misfit.isRounded || this.options.hasDeadLetters);
-    const followsSource = isEnvelope(change.record.value) && !isChosen;
+    // The sink creates no column with a precision or scale, so a user has chosen one that rounds.
+    const followsSource = isEnvelope(change.record.value) && (column.modifier < 0 || !misfit.isRounded);
     return followsSource || this.isExact(change, cell) ? misfit.wider : undefined;
   }
 

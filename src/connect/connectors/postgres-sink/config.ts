@@ -92,7 +92,6 @@ export type Config = ConfigValues<typeof KEYS>;
 /** The configuration with synonyms and defaults resolved. */
 export interface Options {
   readonly isReplica: boolean;
-  readonly hasDeadLetters: boolean;
   readonly tableFormat: string;
   /** Debezium replaces the dots of a topic. In Confluent's sink they separate the schema from the table. */
   readonly keepsDots: boolean;
@@ -216,9 +215,6 @@ export function optionsOf(given: Config, { settings }: Pick<PluginContext, 'sett
   }
   return {
     isReplica: config.replicaMode,
-    hasDeadLetters:
-      settings['errors.tolerance']?.trim() === 'all' &&
-      Boolean(settings['errors.deadletterqueue.topic.name']?.trim()),
     tableFormat,
     keepsDots: /^io\.(?:confluent|aiven)\.|^JdbcSink/.test(className),
     database: /\/\/[^/]+\/([^?]+)/.exec(config.connectionUrl)?.[1],
