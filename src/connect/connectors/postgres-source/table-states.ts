@@ -255,8 +255,8 @@ export class TableStates {
     if (!table.mayLackChanges || !this.hasSlot || old || config.replicaMode || isInsertsOnly(membership))
       return;
     if (!this.pending.has(name)) {
-      if (!isCreated) return;
-      if (!table.isReadable) return this.update(name, { expectedCounts: NO_CHANGES });
+      if (isCreated && !table.isReadable) this.update(name, { expectedCounts: NO_CHANGES });
+      if (!isCreated || !table.isReadable) return;
       // Rows are not repeated, so this snapshot ends after its lookup.
       this.restart(name, { repeatReason: 'the table is new' }, true);
     }
