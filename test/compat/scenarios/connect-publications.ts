@@ -249,22 +249,14 @@ async function generatedColumn({ name, sql, put, shows, receives }: Capture): Pr
   if (refuses.length > 0) await shows(/FULL was not set/);
 }
 
-const CHECKS = [
-  usersPublication,
-  partitions,
-  privileges,
-  administrator,
-  generatedColumn,
-  newTables,
-  lockedAtStart,
-  allTables,
-];
+const QUICK_CHECKS = [usersPublication, partitions, privileges, allTables];
+const CHECKS = QUICK_CHECKS.toSpliced(-1, 0, administrator, generatedColumn, newTables, lockedAtStart);
 
 export const connectPublicationsScenario: Scenario = {
   name: 'PostgreSQL publications',
   shows:
     'the source keeps tables writable, undoes what it added, and reports tables that it does not capture',
-  async run({ toolbox }) {
+  async run({ toolbox, quick }) {
     const workspace = new Workspace('publications');
     const broker = await startOurs(toolbox, { data: workspace.dir('data') });
     const { bootstrap } = broker;
@@ -274,7 +266,7 @@ export const connectPublicationsScenario: Scenario = {
       for (const version of POSTGRES_VERSIONS) {
         const postgres = await Postgres.create({ autovacuum_naptime: '1' }, version);
         try {
-          for (const check of CHECKS) {
+          for (const check of quick ? QUICK_CHECKS : CHECKS) {
             const name = `${check.name.toLowerCase()}${version}`;
             await postgres.query(`CREATE SCHEMA ${name}`);
             await check(capture(postgres, worker, bootstrap, name), postgres);
