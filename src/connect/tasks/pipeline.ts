@@ -115,7 +115,12 @@ export class Pipeline {
     const { topic, partition, timestamp, headers: given } = record;
     if (isMarker(source)) {
       const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
-      return { topic, key: json({ [MARKER_HEADER]: source.markerId }), value: json(source.value), headers: [] };
+      return {
+        topic,
+        key: json({ [MARKER_HEADER]: source.markerId }),
+        value: json(source.value),
+        headers: [],
+      };
     }
     const convertHeader = (index: number): Later<Buffer | null> =>
       this.using('header').fromConnect(topic, given?.[index]?.schema, given?.[index]?.value ?? null);
@@ -141,7 +146,8 @@ export class Pipeline {
   readonly decode = (raw: ConsumerRecord): Later<SinkRecord | null> => {
     const { topic, partition, offset, headers } = raw;
     const hasMarker = headers.some(({ key }) => key === MARKER_HEADER);
-    if (hasMarker && this.session.context.settings['replica.mode']?.trim().toLowerCase() !== 'true') return null;
+    if (hasMarker && this.session.context.settings['replica.mode']?.trim().toLowerCase() !== 'true')
+      return null;
     const convert = (index: number): Later<SchemaAndValue> => {
       if (hasMarker)
         return { value: index === 1 ? JSON.parse(`${raw.value}`) : (headers[index - 2]?.value ?? null) };

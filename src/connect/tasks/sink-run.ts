@@ -336,7 +336,8 @@ export class SinkRun {
         const error = batch.fatal === undefined ? thrown : batch.fatal.error;
         if (signal.aborted || (batch.fatal === undefined && interrupt.aborted && error === interrupt.reason))
           throw error;
-        for (const topic of batch.failedTopics(isRetriableSerdeError(error))) progress.of(topic).failed(error);
+        for (const topic of batch.failedTopics(isRetriableSerdeError(error)))
+          progress.of(topic).failed(error);
         if (!isRetriableSerdeError(error)) throw error;
         // The connector may have stored a retry count.
         if (this.retained.names.size > 0) this.markDirty();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { publishedTables } from '../../../src/connect/connectors/postgres-source/catalog.ts';
-import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
 import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
-import { tableVersions } from '../../../src/connect/connectors/postgres-source/migrations.ts';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { publishedTables } from '../../../src/connect/connectors/postgres-source/tables/catalog.ts';
+import { tableVersions } from '../../../src/connect/connectors/postgres-source/tables/migrations.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { SourceRecord } from '../../../src/connect/core/record.ts';
 import { openSourceTest, type SourceTest } from '../../../src/connect/testing/test-connector.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, it } from 'node:test';
 import { createProducer } from '../../../src/clients/index.ts';
-import { positionOf } from '../../../src/connect/connectors/postgres-source/position.ts';
+import { positionOf } from '../../../src/connect/connectors/postgres-source/server/position.ts';
 import { startConnect } from '../../../src/connect/index.ts';
 import type { Servers } from '../../../src/embedded/index.ts';
 import { until } from '../../../tools/until.ts';

@@ -1,7 +1,7 @@
 import type {
   TableDescription,
   TextRow,
-} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+} from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
 import { parseKeepingDigits } from '../../../src/connect/converters/json-text.ts';
 
 /** A record as JsonConverter wrote it, without the values that differ between two runs. */

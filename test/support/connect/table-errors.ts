@@ -1,5 +1,5 @@
-import type { CaptureConfig } from '../../../src/connect/connectors/postgres-source/config.ts';
-import { TableErrors } from '../../../src/connect/connectors/postgres-source/table-errors.ts';
+import type { CaptureConfig } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { TableErrors } from '../../../src/connect/connectors/postgres-source/tables/table-errors.ts';
 import { ProgressTracker } from '../../../src/connect/core/progress.ts';
 import type { Clock } from '../../../src/env/clock.ts';
 import type { Log } from '../../../src/env/log.ts';

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { StreamedChange } from '../../../src/connect/connectors/postgres-source/chunk-merge.ts';
+import type { StreamedChange } from '../../../src/connect/connectors/postgres-source/snapshot/chunk-merge.ts';
 import {
   insertedKeysAfter,
   recognizeInserts,
-} from '../../../src/connect/connectors/postgres-source/inserted-keys.ts';
-import type { TableDescription } from '../../../src/connect/connectors/postgres-source/table-events.ts';
-import { decodeState, encodeState } from '../../../src/connect/connectors/postgres-source/table-state.ts';
+} from '../../../src/connect/connectors/postgres-source/snapshot/inserted-keys.ts';
+import {
+  decodeState,
+  encodeState,
+} from '../../../src/connect/connectors/postgres-source/snapshot/table-state.ts';
+import type { TableDescription } from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
 
 const tableWith = (...key: string[]) => ({ key }) as unknown as TableDescription;
 const change = (operation: string, from?: string, to?: string) =>

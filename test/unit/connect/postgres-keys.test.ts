@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
-import { Catalog, type CatalogTable } from '../../../src/connect/connectors/postgres-source/catalog.ts';
-import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/changes.ts';
-import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
-import type { Position } from '../../../src/connect/connectors/postgres-source/position.ts';
+import type { Position } from '../../../src/connect/connectors/postgres-source/server/position.ts';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/stream/changes.ts';
+import {
+  Catalog,
+  type CatalogTable,
+} from '../../../src/connect/connectors/postgres-source/tables/catalog.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { SourceRecord } from '../../../src/connect/core/record.ts';
 import { reportsOf } from '../../support/connect/table-errors.ts';

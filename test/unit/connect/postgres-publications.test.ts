@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
 import {
   additionsOf,
   commentWith,
-} from '../../../src/connect/connectors/postgres-source/publication-comment.ts';
+} from '../../../src/connect/connectors/postgres-source/publication/publication-comment.ts';
 import {
   planTables,
   wantedTables,
-} from '../../../src/connect/connectors/postgres-source/publication-plan.ts';
+} from '../../../src/connect/connectors/postgres-source/publication/publication-plan.ts';
 import type {
   Publication,
   Relation,
-} from '../../../src/connect/connectors/postgres-source/publication-state.ts';
-import { tableProblems } from '../../../src/connect/connectors/postgres-source/table-status.ts';
+} from '../../../src/connect/connectors/postgres-source/publication/publication-state.ts';
+import { tableProblems } from '../../../src/connect/connectors/postgres-source/publication/table-status.ts';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 
 const config = parseConfig(CAPTURE_KEYS, {

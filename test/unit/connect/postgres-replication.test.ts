@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { it } from 'node:test';
-import type { CaptureConfig } from '../../../src/connect/connectors/postgres-source/config.ts';
-import { serializeQueries } from '../../../src/connect/connectors/postgres-source/database.ts';
-import { checkHistory } from '../../../src/connect/connectors/postgres-source/history.ts';
-import { offsetOf, positionOf } from '../../../src/connect/connectors/postgres-source/position.ts';
-import { Replication } from '../../../src/connect/connectors/postgres-source/replication.ts';
+import { serializeQueries } from '../../../src/connect/connectors/postgres-source/server/database.ts';
+import { checkHistory } from '../../../src/connect/connectors/postgres-source/server/history.ts';
+import { offsetOf, positionOf } from '../../../src/connect/connectors/postgres-source/server/position.ts';
+import type { CaptureConfig } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { Replication } from '../../../src/connect/connectors/postgres-source/stream/replication.ts';
 import type { OffsetMap } from '../../../src/connect/core/record.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { PostgresClient } from '../../../src/env/node/postgres-driver.ts';

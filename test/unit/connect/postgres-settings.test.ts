@@ -4,15 +4,15 @@ import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.
 import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
 import { postgresSink } from '../../../src/connect/connectors/postgres-sink/index.ts';
 import { topicProblems } from '../../../src/connect/connectors/postgres-sink/topic-check.ts';
-import { reportUnusedColumnFilters } from '../../../src/connect/connectors/postgres-source/column-filters.ts';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
 import {
   CAPTURE_KEYS,
   capturesColumn,
   capturesTable,
   settingProblems,
   settingWarnings,
-} from '../../../src/connect/connectors/postgres-source/config.ts';
-import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+} from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { reportUnusedColumnFilters } from '../../../src/connect/connectors/postgres-source/tables/column-filters.ts';
 import { parseConfig, type Settings } from '../../../src/connect/core/config.ts';
 import type { Plugin } from '../../../src/connect/core/plugin-finder.ts';
 import type { SinkRecord } from '../../../src/connect/core/record.ts';

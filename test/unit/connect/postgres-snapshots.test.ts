@@ -5,11 +5,11 @@ import {
   type MergedRow,
   type StreamedChange,
   Visibility,
-} from '../../../src/connect/connectors/postgres-source/chunk-merge.ts';
+} from '../../../src/connect/connectors/postgres-source/snapshot/chunk-merge.ts';
 import type {
   TableDescription,
   TextRow,
-} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+} from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 
 const TABLE: TableDescription = {

@@ -4,27 +4,30 @@ import { it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
-import { Catalog, type CatalogTable } from '../../../src/connect/connectors/postgres-source/catalog.ts';
-import {
-  Changes,
-  pgoutputParser,
-  type WalEntry,
-} from '../../../src/connect/connectors/postgres-source/changes.ts';
-import {
-  CAPTURE_KEYS,
-  capturesTable,
-  settingProblems,
-} from '../../../src/connect/connectors/postgres-source/config.ts';
 import {
   type Position,
   parseLsn,
   positionOf,
-} from '../../../src/connect/connectors/postgres-source/position.ts';
-import { snapshotMarker } from '../../../src/connect/connectors/postgres-source/snapshot.ts';
+} from '../../../src/connect/connectors/postgres-source/server/position.ts';
+import {
+  CAPTURE_KEYS,
+  capturesTable,
+  settingProblems,
+} from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { snapshotMarker } from '../../../src/connect/connectors/postgres-source/snapshot/snapshot.ts';
+import {
+  Changes,
+  pgoutputParser,
+  type WalEntry,
+} from '../../../src/connect/connectors/postgres-source/stream/changes.ts';
+import {
+  Catalog,
+  type CatalogTable,
+} from '../../../src/connect/connectors/postgres-source/tables/catalog.ts';
 import {
   type TableDescription,
   TableEvents,
-} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+} from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
 import { JsonConverter } from '../../../src/connect/converters/json.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { ConverterContext } from '../../../src/connect/core/plugin.ts';

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { CAPTURE_KEYS, settingProblems } from '../../../src/connect/connectors/postgres-source/config.ts';
-import type { TracedTable } from '../../../src/connect/connectors/postgres-source/table-origins.ts';
-import { decodeState, encodeState } from '../../../src/connect/connectors/postgres-source/table-state.ts';
-import { TableStates } from '../../../src/connect/connectors/postgres-source/table-states.ts';
+import {
+  CAPTURE_KEYS,
+  settingProblems,
+} from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import {
+  decodeState,
+  encodeState,
+} from '../../../src/connect/connectors/postgres-source/snapshot/table-state.ts';
+import { TableStates } from '../../../src/connect/connectors/postgres-source/snapshot/table-states.ts';
+import type { TracedTable } from '../../../src/connect/connectors/postgres-source/tables/table-origins.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { OffsetMap } from '../../../src/connect/core/record.ts';
 import type { Log } from '../../../src/env/log.ts';

@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
-import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/changes.ts';
-import { ColumnRules } from '../../../src/connect/connectors/postgres-source/column-rules.ts';
-import { mapType } from '../../../src/connect/connectors/postgres-source/column-types.ts';
-import { CAPTURE_KEYS, settingProblems } from '../../../src/connect/connectors/postgres-source/config.ts';
+import { ColumnRules } from '../../../src/connect/connectors/postgres-source/settings/column-rules.ts';
+import {
+  CAPTURE_KEYS,
+  settingProblems,
+} from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/stream/changes.ts';
 import {
   type TableDescription,
   TableEvents,
-} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+} from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
+import { mapType } from '../../../src/connect/connectors/postgres-source/types/column-types.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { SourceRecord } from '../../../src/connect/core/record.ts';
 import { reportsOf } from '../../support/connect/table-errors.ts';

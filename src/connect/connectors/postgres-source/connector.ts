@@ -4,22 +4,22 @@ import { sourceConnector } from '../../core/connector.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { causeOf, sqlState } from '../postgres/connection.ts';
 import { transformsOf } from '../postgres/replica-protocol.ts';
-import { ColumnRules } from './column-rules.ts';
+import { readState } from './publication/publication-state.ts';
+import { triggerWarnings } from './publication/publication-trigger.ts';
+import { readProblems } from './publication/table-status.ts';
+import { Database } from './server/database.ts';
+import { positionOf } from './server/position.ts';
+import { serverOf, serverProblems } from './server/server.ts';
+import { SlotMonitor } from './server/slot-monitor.ts';
+import { ColumnRules } from './settings/column-rules.ts';
 import {
   CAPTURE_KEYS,
   type CaptureConfig,
   settingProblems,
   settingWarnings,
   TRANSACTION_TIMEOUT,
-} from './config.ts';
-import { Database } from './database.ts';
-import { positionOf } from './position.ts';
-import { readState } from './publication-state.ts';
-import { triggerWarnings } from './publication-trigger.ts';
-import { serverOf, serverProblems } from './server.ts';
-import { SlotMonitor } from './slot-monitor.ts';
-import { checkTableOffset, isTablePartition } from './table-states.ts';
-import { readProblems } from './table-status.ts';
+} from './settings/config.ts';
+import { checkTableOffset, isTablePartition } from './snapshot/table-states.ts';
 import { CaptureTask } from './task.ts';
 
 const KEYS_BY_STATE = new Map([

@@ -1,0 +1,359 @@
+import type { SourceContext } from '../../../core/connector.ts';
+import type { OffsetMap, SourcePosition } from '../../../core/record.ts';
+import { NO_CHANGES } from '../publication/publication-trigger.ts';
+import { isInsertsOnly } from '../publication/table-coverage.ts';
+import {
+  type CaptureConfig,
+  isSnapshotRequested,
+  qualified,
+  repeatsRows,
+  takesSnapshots,
+} from '../settings/config.ts';
+import { isUninterrupted, type TracedTable } from '../tables/table-origins.ts';
+import { precedes } from './chunk-merge.ts';
+import {
+  decodeState,
+  encodeState,
+  listIn,
+  type Phase,
+  type Scan,
+  type TableState,
+  TRANSITIONS,
+} from './table-state.ts';
+
+/** The partition that lists the captured tables. A table that is missing there has left the capture. */
+const TABLE_LIST = '*';
+
+const GAP =
+  'The table was recreated, lost a partition or was not captured for a time, so its copies may have deleted rows or lack changes. ' +
+  'Use replica.mode, or empty the copies and request a snapshot with snapshot.request.tables and snapshot.request.id.';
+
+/** Whether a source partition has the state of tables, and not the position in the log. */
+export const isTablePartition = (partition: OffsetMap): boolean => 'table' in partition;
+
+/** Throws if a user's offset for such a partition cannot be read. */
+export function checkTableOffset(partition: OffsetMap, offset: OffsetMap): void {
+  if (partition['table'] === TABLE_LIST) listIn(offset, 'tables');
+  else decodeState(offset);
+}
+
+/** What is known about the tables that have no state yet. */
+export interface CaptureHistory {
+  /** The stream has run with the same filters since before they appeared. */
+  readonly isContinued: boolean;
+  /** The tables that an offset without table states covers. */
+  readonly coveredOids?: ReadonlySet<number>;
+}
+
+type Context = Pick<SourceContext, 'offset' | 'log' | 'progress'>;
+
+/** Decides which tables need a snapshot. Each table has a source partition, which is written only when its state changes. */
+export class TableStates {
+  /** False for the offsets of Debezium and of releases without table state. */
+  readonly isStored: boolean;
+  /** Whether the table filters differ from those of the stored offsets. */
+  readonly hasNewFilters: boolean;
+  /** The captured tables with an unfinished snapshot, in the order of reading. A snapshot that starts again gets a new symbol. */
+  readonly pending = new Map<string, symbol>();
+  /** Whether the slot is older than the tables that join from now on. */
+  hasSlot = false;
+  private readonly config: CaptureConfig;
+  private readonly context: Context;
+  private readonly filters: string;
+  private readonly states = new Map<string, TableState | undefined>();
+  private readonly unsaved = new Map<string, () => OffsetMap>();
+  /** The tables that have lost changes before they had a state. */
+  private readonly stopped = new Set<number>();
+  private readonly reportedGaps = new Set<string>();
+  private listed: ReadonlySet<string>;
+  private savedList: string | undefined;
+
+  constructor(config: CaptureConfig, context: Context) {
+    const { schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList } = config;
+    this.config = config;
+    this.context = context;
+    this.filters = JSON.stringify([schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList]);
+    const list = context.offset(this.partition(TABLE_LIST));
+    this.isStored = list !== undefined;
+    this.hasNewFilters = list?.['filters'] !== this.filters;
+    this.listed = new Set(list && listIn<string>(list, 'tables'));
+    if (!this.hasNewFilters) this.savedList = `${list?.['tables']}`;
+  }
+
+  /** Undefined unless the table with this oid is captured under this name. */
+  find(name: string, oid: number): TableState | undefined {
+    const state = this.listed.has(name) ? this.stored(name) : undefined;
+    return state?.oid === oid ? state : undefined;
+  }
+
+  /** The stream can show a new table before the catalog does. The keys of its inserts are stored from then on. */
+  unconfirmedKeys(name: string, oid: number): Set<string> | undefined {
+    if (this.config.replicaMode) return undefined;
+    const state = this.stored(name);
+    if (state?.oid === oid) return state.unconfirmedKeys;
+    if (state?.membership) return undefined;
+    this.set(name, decodeState({ oid, status: 'pending', unconfirmed_keys: '[]' }));
+    return this.get(name).unconfirmedKeys;
+  }
+
+  get(name: string): TableState {
+    const state = this.stored(name);
+    if (state === undefined) throw new Error(`the table ${name} has no state`);
+    return state;
+  }
+
+  update(name: string, change: Partial<Omit<TableState, 'phase'>>): void {
+    this.set(name, { ...this.get(name), ...change });
+  }
+
+  updateScan(name: string, change: Partial<Scan>): void {
+    const { phase, ...rest } = this.get(name);
+    if (phase.name === 'streaming') throw new Error(`the table ${name} has no unfinished snapshot`);
+    this.set(name, { ...rest, phase: { ...phase, scan: { ...phase.scan, ...change } } });
+  }
+
+  enter(name: string, phase: Phase): void {
+    const state = this.get(name);
+    if (!TRANSITIONS[state.phase.name].includes(phase.name))
+      throw new Error(`the table ${name} cannot go from ${state.phase.name} to ${phase.name}`);
+    this.set(name, { ...state, phase });
+  }
+
+  /** Starts a snapshot from the first row. */
+  restart(name: string, scan: Partial<Scan> = {}, isJoining = false): void {
+    const waits = isJoining || this.get(name).phase.name === 'joining';
+    this.begin(name, { name: waits ? 'joining' : 'due', scan: { scope: [], movedKeys: [], ...scan } });
+  }
+
+  /** The rows that the topic has are no longer current. Sends them again if the configuration allows it. */
+  repeat(name: string, reason: string, isJoining = false): void {
+    const { log } = this.context;
+    const { phase, unsentFrom } = this.get(name);
+    if (phase.name === 'outdated') return;
+    if (phase.name === 'joining' || phase.name === 'due') {
+      this.restart(name, { ...phase.scan, boundary: undefined }, isJoining);
+    } else if (!repeatsRows(this.config)) {
+      log.info(`The rows of ${name} are not sent again although ${reason}. To get them, request a snapshot`);
+    } else {
+      log.info(`Taking a new snapshot of ${name}, because ${reason}`);
+      if (unsentFrom === 'any')
+        log.warn(`Any row of ${name} may be new, so none is marked as repeated. Some arrive twice`);
+      if (phase.name === 'reading' && phase.scan.repeatReason === undefined)
+        this.enter(name, { name: 'outdated', scan: phase.scan, nextReason: reason });
+      else this.restart(name, { repeatReason: reason }, isJoining);
+    }
+  }
+
+  /** The snapshot has sent its last row. */
+  finish(name: string): void {
+    const { phase } = this.get(name);
+    this.pending.delete(name);
+    if (phase.name === 'outdated') this.restart(name, { repeatReason: phase.nextReason }, true);
+    else this.enter(name, { name: 'streaming' });
+    if (phase.name === 'reading' && phase.scan.scope.length === 0)
+      this.update(name, { unsentFrom: undefined });
+  }
+
+  markGap(name: string): void {
+    this.update(name, { hasGap: true });
+    this.reportGap(name);
+  }
+
+  /** The rows of this transaction and later ones may not reach the topic. */
+  noteUnsent(name: string, txId: number | 'any'): void {
+    const { unsentFrom } = this.get(name);
+    if (unsentFrom === 'any' || !repeatsRows(this.config)) return;
+    if (unsentFrom === undefined || txId === 'any' || precedes(txId, unsentFrom))
+      this.update(name, { unsentFrom: txId });
+  }
+
+  /** The filters have dropped a change, which can be older than the table's exclusion. */
+  noteFiltered(name: string, txId: number): void {
+    if (this.stored(name)?.unsentFrom !== undefined) this.noteUnsent(name, txId);
+  }
+
+  /** A change of the table was dropped. Its snapshot is attempted until the table can be captured again. */
+  stop(name: string, oid: number, txId: number): void {
+    const state = this.find(name, oid);
+    if (state !== undefined) this.noteUnsent(name, txId);
+    if (state === undefined) this.stopped.add(oid);
+    else if (repeatsRows(this.config) || !state.hasGap) {
+      this.markGap(name);
+      this.repeat(name, 'changes were skipped');
+    }
+  }
+
+  /** Compares the tables that are captured now with their states. */
+  reconcile(tables: readonly TracedTable[], history: CaptureHistory): void {
+    const { config } = this;
+    const knownOids = new Set([...this.listed].map((name) => this.stored(name)?.oid));
+    for (const table of tables) {
+      const name = qualified(table);
+      const old = this.stored(name);
+      if (old?.oid === table.oid && old.membership) this.compare(table, old);
+      else this.add(table, history, knownOids.has(table.oid));
+      const request = config.snapshotRequestId;
+      if (isSnapshotRequested(config, table) && request !== this.get(name).request) {
+        this.update(name, {
+          request,
+          attached: table.attached,
+          hasGap: !old?.hasGap && this.get(name).hasGap,
+        });
+        this.restart(name, {}, old?.membership !== table.membership);
+      }
+      const { phase, generation } = this.get(name);
+      const hasStarted = phase.name === 'reading' || phase.name === 'streaming';
+      if (config.replicaMode && !generation && hasStarted) this.repeat(name, 'replica.mode was turned on');
+      if (!config.replicaMode && generation) this.update(name, { generation: undefined });
+      if (phase.name !== 'streaming' && !this.pending.has(name)) this.pending.set(name, Symbol());
+      this.reportGap(name);
+    }
+    this.listed = new Set(tables.map(qualified));
+    for (const name of this.pending.keys()) if (!this.listed.has(name)) this.pending.delete(name);
+    const list = JSON.stringify([...this.listed]);
+    if (list !== this.savedList)
+      this.unsaved.set(TABLE_LIST, () => ({ tables: list, filters: this.filters }));
+    this.savedList = list;
+  }
+
+  /** The offsets that have changed since the last call. */
+  takeChanges(): SourcePosition[] {
+    const changes = [...this.unsaved].map(([name, encode]) => ({
+      sourcePartition: this.partition(name),
+      sourceOffset: encode(),
+    }));
+    this.unsaved.clear();
+    return changes;
+  }
+
+  /** The table is new to the capture, or has replaced another. `wasCaptured` says that it had another name. */
+  private add(table: TracedTable, { isContinued, coveredOids }: CaptureHistory, wasCaptured: boolean): void {
+    const { config } = this;
+    const { oid, membership, attached, partitions } = table;
+    const name = qualified(table);
+    const stored = this.stored(name);
+    const old = stored?.membership ? stored : undefined;
+    const inherited = { request: old?.request ?? '', generation: old?.generation, hasGap: old !== undefined };
+    this.pending.delete(name);
+    this.set(name, {
+      phase: { name: 'streaming' },
+      oid,
+      membership,
+      attached,
+      partitions,
+      rows: 0,
+      ...inherited,
+    });
+    if (coveredOids?.has(oid)) return;
+    const isCreated = !this.stopped.delete(oid) && isContinued && !wasCaptured && table.hasOriginalName;
+    // With `filtered`, the first inserts of a new table can precede its publication, and no_data must not lose them.
+    const needsRows =
+      takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
+    const hasSentRows = old !== undefined && (!old.phase.scan || old.phase.scan.repeatReason !== undefined);
+    if (isCreated && table.hasStreamedInserts) {
+      if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
+    } else if ((hasSentRows && !table.hasOriginalName) || (wasCaptured && config.isOutbox)) {
+      this.noteUnsent(name, 'any');
+      this.repeat(name, 'the table was replaced or renamed', true);
+    } else if (needsRows) {
+      this.restart(name, { isInitial: !this.isStored && !isContinued && !coveredOids?.size }, this.hasSlot);
+    }
+    if (!table.mayLackChanges || !this.hasSlot || old || config.replicaMode || isInsertsOnly(membership))
+      return;
+    if (!this.pending.has(name)) {
+      if (isCreated && !table.isReadable) this.update(name, { expectedCounts: NO_CHANGES });
+      if (!isCreated || !table.isReadable) return;
+      // Rows are not repeated, so this snapshot ends after its lookup.
+      this.restart(name, { repeatReason: 'the table is new' }, true);
+    }
+    const early = stored?.oid === oid ? stored : undefined;
+    this.update(name, {
+      unconfirmedKeys: early?.unconfirmedKeys ?? new Set(),
+      expectedCounts: early?.expectedCounts,
+    });
+  }
+
+  private compare(table: TracedTable, old: TableState): void {
+    const { membership, partitions } = table;
+    const name = qualified(table);
+    if (`${table.attached}` !== `${old.attached}`) this.attach(name, table.attached);
+    if (`${partitions}` !== `${old.partitions}`) {
+      // PostgreSQL sends no deletes for the rows of a partition that is dropped or detached.
+      const current = new Set(partitions);
+      const hasLostRows = old.partitions.some((each) => !current.has(each));
+      const hasGap = old.hasGap || (hasLostRows && !this.config.skippedOperations.includes('d'));
+      this.update(name, { partitions, hasGap });
+      if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
+    }
+    if (old.membership === membership && this.listed.has(name)) return;
+    const left = table.history.find((each) => !each.joins && each.membership === old.membership);
+    const knowsSentRows = this.listed.has(name)
+      ? table.isPublishedWithAllTables ||
+        left !== undefined ||
+        [old.membership, membership].some(isInsertsOnly)
+      : old.unsentFrom !== undefined;
+    if (!knowsSentRows) this.noteUnsent(name, 'any');
+    this.update(name, { membership });
+    const wasInsertsOnly = isInsertsOnly(old.membership);
+    if (this.listed.has(name) && !this.config.replicaMode && (left || wasInsertsOnly)) {
+      if (table.hasStreamedChanges || isUninterrupted(table, old.membership)) return;
+      this.update(name, { expectedCounts: old.expectedCounts ?? left?.counts ?? NO_CHANGES });
+      // The status names the table until it has a key again.
+      if (left && isInsertsOnly(membership)) return;
+    } else this.update(name, { hasGap: true });
+    this.repeat(name, 'its capture was interrupted or changed', true);
+  }
+
+  /** The rows that a partition brings with it are new to the topic, so they are read before any repeat. */
+  private attach(name: string, attached: readonly string[]): void {
+    const { phase, attached: known } = this.get(name);
+    const scope = takesSnapshots(this.config) ? attached.filter((each) => !known.includes(each)) : [];
+    if (scope.length > 0) {
+      const scan = { scope, movedKeys: [] };
+      const nextReason = phase.scan?.repeatReason;
+      if (phase.name === 'streaming') this.begin(name, { name: 'reading', scan });
+      else if (nextReason !== undefined) this.begin(name, { name: 'outdated', scan, nextReason });
+      // A later comparison finds the partitions again, when the running snapshot has finished.
+      else if (phase.name === 'reading' || phase.name === 'outdated') return;
+      if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
+    }
+    this.update(name, { attached });
+  }
+
+  private begin(name: string, phase: Phase): void {
+    this.enter(name, phase);
+    this.update(name, { rows: 0 });
+    this.pending.delete(name);
+    this.pending.set(name, Symbol());
+  }
+
+  /** The notice has its own entry in the status, because the table's entry recovers with its next change. */
+  private reportGap(name: string): void {
+    const { hasGap } = this.get(name);
+    if (hasGap && this.reportedGaps.has(name)) return;
+    const progress = this.context.progress.of(`${name} (deleted rows)`);
+    if (hasGap) {
+      this.reportedGaps.add(name);
+      progress.failed(GAP);
+      this.context.log.warn(`${name}: ${GAP}`);
+    } else progress.remove();
+  }
+
+  private stored(name: string): TableState | undefined {
+    if (!this.states.has(name)) {
+      const offset = this.context.offset(this.partition(name));
+      this.states.set(name, offset && decodeState(offset));
+    }
+    return this.states.get(name);
+  }
+
+  private set(name: string, given: TableState): void {
+    const state = { ...given, hasGap: given.hasGap && !this.config.replicaMode };
+    this.states.set(name, state);
+    this.unsaved.set(name, () => encodeState(state));
+  }
+
+  private partition(table: string): OffsetMap {
+    return { server: this.config.topicPrefix, table };
+  }
+}

@@ -1,0 +1,66 @@
+import { errorMessage } from '../../../../base/error-message.ts';
+import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
+import type { SourceContext } from '../../../core/connector.ts';
+import { DataError } from '../../../core/errors.ts';
+import type { TaskProgress } from '../../../core/progress.ts';
+import type { SourceRecord } from '../../../core/record.ts';
+import { SOURCE_HEADER } from '../../postgres/delete-headers.ts';
+import { type CaptureConfig, qualified, type TableName } from '../settings/config.ts';
+
+/**
+ * Reports a DataError for its table, and decides whether the task continues. A dropped change cannot be read again after the slot
+ * has advanced, so the task fails unless the configuration allows skipping. Other errors are always thrown.
+ */
+export class TableErrors {
+  private readonly progress: TaskProgress;
+  private readonly isTolerant: boolean;
+
+  constructor(config: CaptureConfig, { progress, settings }: Pick<SourceContext, 'progress' | 'settings'>) {
+    this.progress = progress;
+    this.isTolerant =
+      settings['errors.tolerance']?.trim().toLowerCase() === 'all' ||
+      config.eventProcessingFailureHandlingMode !== 'fail';
+  }
+
+  /** Builds the events of one row or change. Returns undefined if it is skipped. */
+  attempt<T>(table: TableName, build: () => T): T | undefined {
+    try {
+      return build();
+    } catch (error) {
+      this.skip(table, error);
+      return undefined;
+    }
+  }
+
+  /** Counts a row or change as skipped, or throws. */
+  skip(table: TableName, error: unknown): void {
+    if (!this.isTolerant || !(error instanceof DataError)) this.stop(table, error);
+    this.progress.of(qualified(table)).skipped(1, error);
+  }
+
+  /** Shows that no row of the table can be captured, or throws. */
+  stop(table: TableName, error: unknown): void {
+    if (!(error instanceof DataError)) throw error;
+    this.progress.of(qualified(table)).failed(error);
+    if (this.isTolerant) return;
+    throw new DataError(
+      `${errorMessage(error)} To skip such changes and capture the other tables, set errors.tolerance=all.`,
+      { cause: error },
+    );
+  }
+
+  /** Counts an event that the worker has dropped. */
+  skippedEvent({ value, headers }: SourceRecord, error: unknown): void {
+    const origin = new URLSearchParams(`${headers?.find(({ key }) => key === SOURCE_HEADER)?.value ?? ''}`);
+    const { schema = origin.get('schema'), table = origin.get('table') } =
+      (value as { source?: { schema: string; table: string } } | null)?.source ?? {};
+    // A heartbeat has no table.
+    const progress = table === null ? this.progress : this.progress.of(`${schema}.${table}`);
+    progress.skipped(1, error);
+    if (isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED')) progress.failed(error);
+  }
+
+  succeeded(table: TableName): void {
+    this.progress.of(qualified(table)).succeeded();
+  }
+}
