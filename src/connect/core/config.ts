@@ -21,6 +21,8 @@ export interface ConfigProblem {
   readonly message: string;
   /** In the result of `validate`: the configuration is accepted, and the message is shown as a warning. */
   readonly isWarning?: boolean;
+  /** The message is fixed text apart from the value of this key, which is no secret. Words in it that equal a password stay visible. */
+  readonly quotesOnly?: string;
 }
 
 /** Marks a key as required: `required(string(null, { doc: '...' }))`. */

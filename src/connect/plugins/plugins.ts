@@ -86,7 +86,11 @@ export class Plugins extends PluginTable implements PluginsApi {
       if (!invalid.has(key))
         (isRefused && given[key] !== stored[key] && key in given ? problems : warnings).push(finding);
     }
-    const shown = ({ key, message }: ConfigProblem): ConfigProblem => ({ key, message: redact(message) });
+    const shown = ({ key, message, quotesOnly }: ConfigProblem): ConfigProblem => {
+      // Any value from a config provider may be a secret.
+      const isPublic = quotesOnly !== undefined && given[quotesOnly] === values[quotesOnly];
+      return { key, message: isPublic ? message : redact(message) };
+    };
     return { groups, problems: problems.map(shown), warnings: warnings.map(shown) };
   }
 

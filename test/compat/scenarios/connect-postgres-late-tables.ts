@@ -28,9 +28,18 @@ async function sendsMissedDeletes(capture: Capture): Promise<void> {
 async function sendsDeletesFromBeforeTheKey(capture: Capture): Promise<void> {
   await capture.open(ALL_TABLES);
   await capture.catchUp();
-  await capture.sql(`CREATE TABLE items (id int, note text); INSERT INTO items VALUES (1), (2);
-    DELETE FROM items WHERE id = 1; ALTER TABLE items ADD PRIMARY KEY (id)`);
+  // While a commit waits for the absent standby, it is streamed but not visible.
+  const migration = capture.sql(`SET LOCAL synchronous_commit = on; CREATE TABLE items (id int, note text);
+    INSERT INTO items VALUES (1), (2); DELETE FROM items WHERE id = 1; ALTER TABLE items ADD PRIMARY KEY (id)`);
+  const waiting = `FROM pg_stat_activity WHERE wait_event = 'SyncRep'`;
+  await until('the commit waits', async () => (await capture.sql(`SELECT ${waiting}`)).length > 0);
+  await Promise.all([
+    migration,
+    capture.pollUntil('the inserts arrive', () => capture.events.length > 0),
+    capture.sql(`SELECT pg_sleep(0.3), pg_cancel_backend(pid) ${waiting}`),
+  ]);
   await capture.assertCopy('items');
+  assert.deepEqual(withGaps(capture, 'items'), []);
 }
 
 async function reportsMissedUpdatesWithoutSnapshots(capture: Capture): Promise<void> {
@@ -109,6 +118,6 @@ export const connectLateTablesScenario: Scenario = {
         replacesPrimaryKeys,
         startsDuringWraparoundVacuum,
       ],
-      { autovacuum_naptime: '1' },
+      { autovacuum_naptime: '1', synchronous_standby_names: 'absent', synchronous_commit: 'local' },
     ),
 };

@@ -200,6 +200,22 @@ async function publishesNoOffsets(rig: Rig): Promise<void> {
     "(SELECT tablename AS id FROM pg_publication_tables WHERE schemaname = 'shared') AS names",
     'published',
   );
+  await postgres.query('CREATE ROLE backup IN ROLE pg_read_all_data');
+  await postgres.runClient('pg_dump', '--role=backup', `--file=${postgres.directory}/dump`, 'postgres');
+}
+
+async function writesWithoutLargeObjects(rig: Rig): Promise<void> {
+  await rig.postgres.query(`CREATE ROLE limited LOGIN PASSWORD 'limited'; REVOKE EXECUTE ON FUNCTION lo_create FROM PUBLIC;
+    CREATE SCHEMA AUTHORIZATION limited CREATE TABLE items (id int); CREATE PUBLICATION limited FOR ALL TABLES`);
+  await rig.send('limited', [{ id: 1 }]);
+  await rig.sink('limited', {
+    topics: 'limited',
+    'table.name.format': 'items',
+    'connection.url': `${rig.postgres.jdbcUrl()}?currentSchema=limited`,
+    'connection.user': 'limited',
+    'connection.password': 'limited',
+  });
+  await rig.has('limited.items', '1');
 }
 
 async function sharesPooler(rig: Rig): Promise<void> {
@@ -297,6 +313,7 @@ export const connectPostgresSinkDeliveryScenario: Scenario = {
         sharesPooler,
         checkReplicaSink,
         publishesNoOffsets,
+        writesWithoutLargeObjects,
       ])
         await check(rig);
       return `4000 records, an insert and an update per key, took ${roundTrips} round trips`;

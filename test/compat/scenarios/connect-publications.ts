@@ -181,6 +181,8 @@ async function newTables({ name, sql, put, shows, status, wait, receives }: Capt
     assert.equal(await receives(table, 'c3'), 'c1 c2 u1 d2 c3', table);
   }
   assert.match(await status(), /"failing_resource_count":0/);
+  await sql('CREATE TABLE late (id int, note text); INSERT INTO late VALUES (1); DELETE FROM late; ALTER TABLE late ADD PRIMARY KEY (id)');
+  assert.equal(await receives('late', 'd1'), 'c1 d1');
   await sql(
     'CREATE TABLE filled (id int PRIMARY KEY); INSERT INTO filled VALUES (1); ALTER TABLE filled ADD n int DEFAULT 7',
   );
@@ -221,11 +223,12 @@ async function administrator({
   warnings,
   receives,
 }: Capture): Promise<void> {
-  await sql(`CREATE ROLE keeper LOGIN REPLICATION PASSWORD 'role-password'; GRANT CREATE ON DATABASE postgres TO keeper;
+  await sql(`CREATE ROLE keeper LOGIN REPLICATION PASSWORD 'keeper'; GRANT CREATE ON DATABASE postgres TO keeper;
     GRANT ALL ON SCHEMA ${name} TO keeper; SET ROLE keeper; CREATE TABLE items (id int PRIMARY KEY)`);
   const own = {
     'database.user': 'keeper',
-    'database.password': 'role-password',
+    // The trigger's SQL contains this word.
+    'database.password': 'keeper',
     'publication.autocreate.mode': 'filtered',
   };
   await put(own);

@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import type { StreamedChange } from '../../../src/connect/connectors/postgres-source/snapshot/chunk-merge.ts';
 import {
   insertedKeysAfter,
+  isFull,
   recognizeInserts,
 } from '../../../src/connect/connectors/postgres-source/snapshot/inserted-keys.ts';
 import {
@@ -42,5 +43,8 @@ it('a restarted snapshot recognizes the rows whose inserts were sent, until thei
 
 it('the key of an insert is not stored if the insert is skipped or the limit is reached', () => {
   assert.equal(insertedKeysAfter('', insert('1'), false), '');
-  assert.equal(insertedKeysAfter('', insert('1'.repeat(20_000)), true), '');
+  const long = insert('1'.repeat(20_000));
+  const keys = insertedKeysAfter('', long, true);
+  assert.deepEqual([keys, insertedKeysAfter(keys, long, true)], ['full\n', 'full\n']);
+  assert.ok(isFull(insertedKeysAfter(keys, insert('2'), true)));
 });

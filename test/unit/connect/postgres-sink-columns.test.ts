@@ -4,6 +4,7 @@ import { valueOfExistingRows } from '../../../src/connect/connectors/postgres/ad
 import type { Change } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { ColumnFit } from '../../../src/connect/connectors/postgres-sink/column-fit.ts';
 import type { Options } from '../../../src/connect/connectors/postgres-sink/config.ts';
+import { FieldHistory } from '../../../src/connect/connectors/postgres-sink/field-history.ts';
 import { misfitOf } from '../../../src/connect/connectors/postgres-sink/narrow-columns.ts';
 import { parameterOf } from '../../../src/connect/connectors/postgres-sink/values.ts';
 import { ProgressTracker } from '../../../src/connect/core/progress.ts';
@@ -107,4 +108,23 @@ it('vectors and geometries without schemas become the text of their column', () 
   assert.equal(text('halfvec', [1, 0.5]), '[1,0.5]');
   assert.equal(text('sparsevec', { dimensions: 9, vector: [[3, 1.5]] }), '{3:1.5}/9');
   assert.equal(text('geometry', { wkb: 'AQEAAAD/', srid: 4326 }), '0101000020e6100000ff');
+});
+
+it('a field is reported as missing only if an earlier record of the same partition had it', () => {
+  const warnings: string[] = [];
+  const history = new FieldHistory({ warn: (text: string) => warnings.push(text) } as unknown as Log);
+  const observe = (partition: number, offset: number, ...fields: string[]) =>
+    history.observe({
+      record: { valueSchema: {}, original: { topic: 't', partition, offset } },
+      keys: [],
+      unchanged: [],
+      values: fields.map((name) => ({ name, schema: MICROS })),
+    } as unknown as Change);
+  observe(0, 1, 'id', 'added');
+  observe(1, 5, 'id');
+  observe(0, 0, 'id');
+  observe(0, 1, 'id', 'added');
+  assert.equal(warnings.length, 0);
+  observe(0, 2, 'id');
+  assert.match(`${warnings}`, /lack the field added/);
 });

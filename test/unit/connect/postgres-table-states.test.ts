@@ -35,9 +35,10 @@ const ITEMS = {
 /** Each `run` is a task that finds the table, or none, and finishes its snapshots. It returns their kinds. */
 function connector(settings = {}, isOutbox = false) {
   const offsets = new Map<unknown, OffsetMap>();
+  const warnings: string[] = [];
   const open = (table: Partial<TracedTable> | undefined, more = {}) => {
     const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings, ...more }), isOutbox };
-    const log = { info() {}, warn() {} } as unknown as Log;
+    const log = { info() {}, warn: (text: string) => warnings.push(text) } as unknown as Log;
     const { progress } = reportsOf(config);
     const states = new TableStates(config, { offset: ({ table }) => offsets.get(table), log, progress });
     states.reconcile(table ? [{ ...ITEMS, ...table } as TracedTable] : [], { isContinued: states.isStored });
@@ -61,7 +62,7 @@ function connector(settings = {}, isOutbox = false) {
     save(states);
     return kinds.join(' ');
   };
-  return { open, save, run };
+  return { open, save, run, warnings };
 }
 
 it('a snapshot is marked as repeated only if the topic has its rows', () => {
@@ -138,4 +139,29 @@ it('replica.mode refuses the settings and transforms that would make a copy diff
     settingProblems(parseConfig(CAPTURE_KEYS, settings), settings).map(({ key }) => key),
     ['snapshot.mode', 'skipped.operations', 'transforms.b.type'],
   );
+});
+
+it('rows that earlier settings did not send are not marked as repeated', () => {
+  const noData = { 'snapshot.mode': 'no_data' };
+  for (const [first, second, table] of [
+    [noData, {}, {}],
+    [{}, noData, { attached: ['5:9'] }],
+    [{}, { 'snapshot.repeat': 'false' }, { membership: 'b' }],
+  ] as const) {
+    const { run } = connector();
+    run({}, first);
+    run(table, second);
+    const repeat = (membership: string) => run({ ...table, membership, isPublishedWithAllTables: true });
+    assert.deepEqual([repeat('c'), repeat('d')], ['all gap', 'repeated gap']);
+  }
+});
+
+it('a snapshot after skipped changes warns that rewritten rows may arrive twice', () => {
+  const { open, save, run, warnings } = connector();
+  run({});
+  const states = open({});
+  states.stop(NAME, 1, 700);
+  save(states);
+  run({});
+  assert.match(`${warnings}`, /rewritten.*may arrive twice/);
 });

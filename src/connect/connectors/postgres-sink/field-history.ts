@@ -1,10 +1,11 @@
 import type { Log } from '../../../env/log.ts';
 import type { Schema } from '../../core/record.ts';
 import type { Change } from './changes.ts';
+import { partitionOf } from './pending-records.ts';
 
 interface History {
-  /** The value schema of the latest record. */
-  latest: Schema | undefined;
+  /** The latest schema of each partition, and its first offset. Another partition may still have older records. */
+  readonly latest: Map<string, { schema: Schema; offset: number; fields: readonly string[] }>;
   readonly types: Map<string, string>;
   readonly retyped: Set<string>;
   readonly absent: Set<string>;
@@ -31,13 +32,14 @@ export class FieldHistory {
     const { record, table, action, keys, values, unchanged } = change;
     if (record.valueSchema === undefined || action === 'delete' || action === 'truncate') return;
     let history = this.of(change);
-    if (history?.latest === record.valueSchema) return;
+    const partition = partitionOf(record.original);
+    const previous = history?.latest.get(partition);
+    if (previous?.schema === record.valueSchema) return;
     if (history === undefined) {
       if (this.histories.size >= MAX_HISTORIES) this.histories.clear();
-      history = { latest: undefined, types: new Map(), retyped: new Set(), absent: new Set() };
+      history = { latest: new Map(), types: new Map(), retyped: new Set(), absent: new Set() };
       this.histories.set(`${record.topic} ${table}`, history);
     }
-    history.latest = record.valueSchema;
     const { types, retyped, absent } = history;
     const cells = new Map([...keys, ...values, ...unchanged].map(({ name, schema }) => [name, schema]));
     for (const [name, schema] of cells) {
@@ -45,7 +47,12 @@ export class FieldHistory {
       if (!types.has(name) && types.size < MAX_FIELDS) types.set(name, typeOf(schema));
       else if (types.has(name) && types.get(name) !== typeOf(schema)) retyped.add(name);
     }
-    for (const name of types.keys()) {
+    const { offset } = record.original;
+    const fields = [...cells.keys()].filter((name) => types.has(name));
+    history.latest.set(partition, { schema: record.valueSchema, offset, fields });
+    // A batch that is tried again starts with older records.
+    if (previous === undefined || offset < previous.offset) return;
+    for (const name of previous.fields) {
       if (cells.has(name) || absent.has(name)) continue;
       absent.add(name);
       this.log.warn(

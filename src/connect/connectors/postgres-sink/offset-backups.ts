@@ -5,7 +5,7 @@
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
 
-/** The OID is a hash of the row's key, in the upper half of the range. Only its owner may use an object, so each role has its own. */
+/** The OID is a hash of the row's key, in the upper half of the range. Only its owner may write an object, so each role has its own. */
 const BACKUPS = `
   SELECT r.*, name, id, CASE WHEN m.oid IS NOT NULL THEN convert_from(lo_get(id, 0, 65536), 'UTF8') END AS content
   FROM json_populate_recordset(NULL::${OFFSETS_TABLE}, $1) AS r
@@ -32,9 +32,12 @@ export async function readBackups(client: PostgresClient, json: string): Promise
 
 /** Fails instead of overwriting another object that has the same OID. */
 export async function writeBackups(client: PostgresClient, json: string): Promise<void> {
-  await client.query(
-    `SELECT lo_put(CASE WHEN starts_with(content, name) THEN id ELSE lo_create(id) END, 0,
+  const { rows } = await client.query<{ id: number; isNew: boolean }>(
+    `SELECT id, content IS NULL AS "isNew", lo_put(CASE WHEN starts_with(content, name) THEN id ELSE lo_create(id) END, 0,
        convert_to(concat_ws(chr(10), name, epoch, next_offset, ''), 'UTF8')) FROM (${BACKUPS}) AS b`,
     [json],
   );
+  // pg_dump fails on a large object that its role cannot read, even with pg_read_all_data.
+  const created = rows.filter(({ isNew }) => isNew).map(({ id }) => id);
+  if (created.length > 0) await client.query(`GRANT SELECT ON LARGE OBJECT ${created} TO PUBLIC`);
 }

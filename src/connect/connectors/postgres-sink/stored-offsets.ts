@@ -15,8 +15,8 @@ const TABLE = `TABLE IF NOT EXISTS ${OFFSETS_TABLE} (kafka_cluster text, consume
 /** The order prevents deadlocks between tasks. */
 const UPSERT = `INSERT INTO ${OFFSETS_TABLE} AS t SELECT * FROM json_populate_recordset(NULL::${OFFSETS_TABLE}, $1)
   ORDER BY topic, partition ON CONFLICT (kafka_cluster, consumer_group, topic, partition) DO UPDATE SET`;
-const LOCK = `${UPSERT} epoch = t.epoch RETURNING topic, partition, epoch, next_offset,
-  (SELECT relpersistence = 'u' FROM pg_class WHERE oid = '${OFFSETS_TABLE}'::regclass) AS "isUnlogged"`;
+const IS_UNLOGGED = `SELECT relpersistence = 'u' AS "isUnlogged" FROM pg_class WHERE oid = '${OFFSETS_TABLE}'::regclass`;
+const LOCK = `${UPSERT} epoch = t.epoch RETURNING topic, partition, epoch, next_offset, (${IS_UNLOGGED})`;
 const STORE = `${UPSERT} epoch = excluded.epoch, next_offset = excluded.next_offset`;
 /** The epoch of a row that was inserted only to lock it. */
 const NO_EPOCH = '';
@@ -74,12 +74,13 @@ export async function prepareOffsetsTable(
       if (rows[0].name === null) await createTable(client, options, log);
       // Checks the privileges.
       await client.query(STORE, ['[]']);
+      if ((await client.query(IS_UNLOGGED)).rows[0].isUnlogged) await writeBackups(client, '[]');
     });
     return true;
   } catch (cause) {
     if (isTransient(cause)) throw cause;
     await database.end('ROLLBACK');
-    const problem = `cannot use the table ${OFFSETS_TABLE} (${causeOf(cause)}): grant CREATE on its schema or SELECT, INSERT and UPDATE on the table${options.isReplica ? '' : ', or set offsets.storage=kafka'}`;
+    const problem = `cannot use the table ${OFFSETS_TABLE} (${causeOf(cause)}): grant CREATE on its schema or SELECT, INSERT and UPDATE on the table (if it is unlogged, also EXECUTE on lo_create, lo_get and lo_put)${options.isReplica ? '' : ', or set offsets.storage=kafka'}`;
     if (isRequired) throw new Error(`the sink ${problem}`, { cause });
     log.warn(`Records may be written twice after a crash, because the sink ${problem}`);
     return false;

@@ -10,7 +10,7 @@ import type { CatalogTable } from '../tables/catalog.ts';
 import type { Origin } from '../tables/table-events.ts';
 import type { TracedTable } from '../tables/table-origins.ts';
 import { ChunkMerge, endsBoundary, type MergedRow, type StreamedChange } from './chunk-merge.ts';
-import { insertedKeysAfter, recognizeInserts } from './inserted-keys.ts';
+import { insertedKeysAfter, isFull, recognizeInserts } from './inserted-keys.ts';
 import { MissedChanges } from './missed-changes.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import {
@@ -328,7 +328,13 @@ export class IncrementalSnapshot {
     isEmitted: boolean,
   ): void {
     const insertedKeys = insertedKeysAfter(before, change, isEmitted);
-    if (insertedKeys !== before) this.tables.states.updateScan(qualified(change.table), { insertedKeys });
+    if (insertedKeys === before) return;
+    const name = qualified(change.table);
+    this.tables.states.updateScan(name, { insertedKeys });
+    if (isFull(insertedKeys) && !isFull(before))
+      this.context.log.warn(
+        `${name} gets more inserts during its snapshot than the offset can list. After an update or a migration, the snapshot may send some again without marking them as repeated`,
+      );
   }
 
   /** A row that moves into the part that has been read would never get its TOAST values, or in an outbox its event. */

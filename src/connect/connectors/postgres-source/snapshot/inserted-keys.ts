@@ -7,6 +7,10 @@ import type { TableDescription, TextRow } from '../tables/table-events.ts';
 import { endsBoundary, type MergedRow, type StreamedChange } from './chunk-merge.ts';
 
 const MAX_LENGTH = 16_384;
+/** The last line, once a key has not fitted. */
+const FULL = 'full\n';
+
+export const isFull = (keys: string): boolean => keys.endsWith(FULL);
 
 /** It includes the names, because a migration can change the key. */
 const lineOf = ({ key }: TableDescription, row: TextRow): string => JSON.stringify(row, [...key]);
@@ -16,7 +20,9 @@ export function insertedKeysAfter(keys: string, change: StreamedChange, isEmitte
   if (operation === 'truncate' || table.key.length === 0 || table.isKeyDeferrable) return '';
   const [from, to] = [old, row].map((each) => each && `${lineOf(table, each)}\n`);
   if (from && from !== to) return keys.replace(from, '');
-  return to && !endsBoundary(change, isEmitted) && keys.length + to.length <= MAX_LENGTH ? keys + to : keys;
+  if (!to || endsBoundary(change, isEmitted)) return keys;
+  if (keys.length + to.length <= MAX_LENGTH) return to + keys;
+  return isFull(keys) ? keys : keys + FULL;
 }
 
 /** The values that were sent are not stored, so the rows count as stale. */

@@ -117,6 +117,11 @@ export class TableStates {
     if (!TRANSITIONS[state.phase.name].includes(phase.name))
       throw new Error(`the table ${name} cannot go from ${state.phase.name} to ${phase.name}`);
     this.set(name, { ...state, phase });
+    if (phase.name !== 'reading' || !phase.scan.repeatReason || state.unsentFrom === undefined) return;
+    const rows = state.unsentFrom === 'any' ? 'no row' : 'no row that was written or rewritten since the interruption';
+    this.context.log.warn(
+      `The topic may lack rows of ${name}, so its snapshot marks ${rows} as repeated. Some may arrive twice`,
+    );
   }
 
   /** Starts a snapshot from the first row. */
@@ -128,7 +133,7 @@ export class TableStates {
   /** The rows that the topic has are no longer current. Sends them again if the configuration allows it. */
   repeat(name: string, reason: string, isJoining = false): void {
     const { log } = this.context;
-    const { phase, unsentFrom } = this.get(name);
+    const { phase } = this.get(name);
     if (phase.name === 'outdated') return;
     if (phase.name === 'joining' || phase.name === 'due') {
       this.restart(name, { ...phase.scan, boundary: undefined }, isJoining);
@@ -136,8 +141,6 @@ export class TableStates {
       log.info(`The rows of ${name} are not sent again although ${reason}. To get them, request a snapshot`);
     } else {
       log.info(`Taking a new snapshot of ${name}, because ${reason}`);
-      if (unsentFrom === 'any')
-        log.warn(`Any row of ${name} may be new, so none is marked as repeated. Some arrive twice`);
       if (phase.name === 'reading' && phase.scan.repeatReason === undefined)
         this.enter(name, { name: 'outdated', scan: phase.scan, nextReason: reason });
       else this.restart(name, { repeatReason: reason }, isJoining);
@@ -162,7 +165,7 @@ export class TableStates {
   /** The rows of this transaction and later ones may not reach the topic. */
   noteUnsent(name: string, txId: number | 'any'): void {
     const { unsentFrom } = this.get(name);
-    if (unsentFrom === 'any' || !repeatsRows(this.config)) return;
+    if (unsentFrom === 'any') return;
     if (unsentFrom === undefined || txId === 'any' || precedes(txId, unsentFrom))
       this.update(name, { unsentFrom: txId });
   }
@@ -201,7 +204,9 @@ export class TableStates {
         });
         this.restart(name, {}, old?.membership !== table.membership);
       }
-      const { phase, generation } = this.get(name);
+      const { phase, generation, rows } = this.get(name);
+      // With another snapshot.mode, a later snapshot is the first to send the table's existing rows.
+      if (!takesSnapshots(config) && rows === 0) this.noteUnsent(name, 'any');
       const hasStarted = phase.name === 'reading' || phase.name === 'streaming';
       if (config.replicaMode && !generation && hasStarted) this.repeat(name, 'replica.mode was turned on');
       if (!config.replicaMode && generation) this.update(name, { generation: undefined });
@@ -307,8 +312,9 @@ export class TableStates {
   /** The rows that a partition brings with it are new to the topic, so they are read before any repeat. */
   private attach(name: string, attached: readonly string[]): void {
     const { phase, attached: known } = this.get(name);
-    const scope = takesSnapshots(this.config) ? attached.filter((each) => !known.includes(each)) : [];
-    if (scope.length > 0) {
+    const scope = attached.filter((each) => !known.includes(each));
+    if (scope.length > 0 && !takesSnapshots(this.config)) this.noteUnsent(name, 'any');
+    else if (scope.length > 0) {
       const scan = { scope, movedKeys: [] };
       const nextReason = phase.scan?.repeatReason;
       if (phase.name === 'streaming') this.begin(name, { name: 'reading', scan });

@@ -39,7 +39,7 @@ type Change =
   | Pgoutput.MessageUpdate
   | Pgoutput.MessageDelete
   | Pgoutput.MessageTruncate;
-type Describe = (relation: Pgoutput.MessageRelation) => Promise<TableDescription>;
+type Describe = (relation: Pgoutput.MessageRelation, txId: number) => Promise<TableDescription>;
 
 interface Reports {
   readonly errors: TableErrors;
@@ -141,7 +141,8 @@ export class Changes {
     this.stopped.delete(oid);
     if (!capturesTable(this.config, relation)) return;
     try {
-      this.tables.set(oid, new TableEvents(await this.describe(relation), this.config));
+      const table = await this.describe(relation, this.transaction?.txId ?? 0);
+      this.tables.set(oid, new TableEvents(table, this.config));
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       this.stopped.set(oid, error);

@@ -1,3 +1,4 @@
+import { pause } from '../../../../base/pause.ts';
 import type { PostgresClient } from '../../../../env/node/postgres-driver.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import type { SourceContext } from '../../../core/connector.ts';
@@ -15,6 +16,11 @@ import type { Replication } from './replication.ts';
 import type { ServerCheck } from './server-check.ts';
 
 const SNAPSHOT_CHECK_INTERVAL_MS = 200;
+/** About two seconds. The wait must end, because the commit may be waiting for this stream as its synchronous standby. */
+const MIGRATION_ATTEMPTS = 64;
+const OPEN_MIGRATION = `
+  SELECT FROM pg_locks WHERE granted GROUP BY virtualtransaction
+  HAVING bool_or(relation = $1 AND mode = 'AccessExclusiveLock') AND bool_or(transactionid = $2::xid)`;
 
 interface Parts {
   readonly sql: PostgresClient;
@@ -39,6 +45,7 @@ export class Stream {
   private isHeartbeatDue = false;
   /** The `lsn_commit` of the last offset that the worker received. */
   private reportedLsn: unknown;
+  private overdueTxId: number | undefined;
 
   constructor(
     { sql, catalog, replication, snapshot, check }: Parts,
@@ -65,7 +72,8 @@ export class Stream {
     this.changes = new Changes(
       config,
       start,
-      (relation) => {
+      async (relation, txId) => {
+        await this.awaitMigration(relation.relationOid >>> 0, txId);
         catalog.reserveTopic(relation.relationOid >>> 0, relation, config);
         // A replica's changes must have the columns of its snapshot, which has no generated ones.
         return catalog.describeRelation(relation, config.replicaMode);
@@ -126,6 +134,19 @@ export class Stream {
   close(): void {
     for (const timer of this.timers) timer.cancel();
     this.heartbeatAction.close();
+  }
+
+  /** A commit is streamed before it is visible. Until then, the catalog lacks the keys and columns that it has added. */
+  private async awaitMigration(oid: number, txId: number): Promise<void> {
+    if (txId === this.overdueTxId) return;
+    for (let attempt = 1; attempt <= MIGRATION_ATTEMPTS; attempt++) {
+      if (!(await this.sql.query(OPEN_MIGRATION, [oid, txId])).rowCount) return;
+      await pause(this.context.env.timers, attempt);
+    }
+    this.overdueTxId = txId;
+    this.context.log.warn(
+      `The migration in transaction ${txId} is not visible yet, so events may lack its keys and defaults. Check the synchronous standbys`,
+    );
   }
 
   private updateStatus(): void {
