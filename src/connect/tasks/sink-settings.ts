@@ -31,6 +31,8 @@ export function sinkConsumerConfig(
     'isolation.level': 'read_committed',
     'fetch.max.bytes': String(8 << 20),
     'max.poll.records': '2000',
+    // A new topic that matches is found only by a refresh of the metadata.
+    ...(context.settings['topics.regex']?.trim() && { 'metadata.max.age.ms': '10000' }),
     ...clientProperties(host, 'consumer', context.settings),
     'group.id': sinkGroupId(context),
     'enable.auto.commit': 'false',

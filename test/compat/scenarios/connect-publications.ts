@@ -181,7 +181,9 @@ async function newTables({ name, sql, put, shows, status, wait, receives }: Capt
     assert.equal(await receives(table, 'c3'), 'c1 c2 u1 d2 c3', table);
   }
   assert.match(await status(), /"failing_resource_count":0/);
-  await sql('CREATE TABLE late (id int, note text); INSERT INTO late VALUES (1); DELETE FROM late; ALTER TABLE late ADD PRIMARY KEY (id)');
+  await sql(
+    'CREATE TABLE late (id int, note text); INSERT INTO late VALUES (1); DELETE FROM late; ALTER TABLE late ADD PRIMARY KEY (id)',
+  );
   assert.equal(await receives('late', 'd1'), 'c1 d1');
   await sql(
     'CREATE TABLE filled (id int PRIMARY KEY); INSERT INTO filled VALUES (1); ALTER TABLE filled ADD n int DEFAULT 7',

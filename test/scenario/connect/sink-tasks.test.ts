@@ -123,6 +123,17 @@ describe('a sink task', () => {
     assert.deepEqual([seen, [...bench.topicsUsed]], [40, ['in-1']]);
   });
 
+  withTasks('finds a new topic that matches topics.regex within seconds', async (bench) => {
+    let seen = 0;
+    const { plugins } = store(() => ++seen);
+    bench.start(bench.host(plugins), { ...SETTINGS, topics: '', 'topics.regex': 'late' });
+    await bench.wait(20_000);
+    await bench.admin.createTopics([{ name: 'late' }]);
+    await send(bench, ['a'], 'late');
+    await bench.wait(20_000);
+    assert.equal(seen, 1);
+  });
+
   withTasks('fails at a bad record, and continues after its offset was altered', async (bench) => {
     const { durable, plugins } = store();
     const [host, connector] = [bench.host(plugins), { name: 'c', settings: JSON_VALUES }];

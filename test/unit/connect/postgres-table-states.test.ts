@@ -131,13 +131,23 @@ it('replica.mode refuses the settings and transforms that would make a copy diff
     'replica.mode': 'true',
     'snapshot.mode': 'no_data',
     'skipped.operations': 'd',
+    'errors.tolerance': 'ALL',
+    'event.processing.failure.handling.mode': 'warn',
+    'value.converter.schemas.enable': 'false',
     transforms: 'a, b',
     'transforms.a.type': 'org.apache.kafka.connect.transforms.RegexRouter',
     'transforms.b.type': 'ReplaceField$Value',
   };
   assert.deepEqual(
     settingProblems(parseConfig(CAPTURE_KEYS, settings), settings).map(({ key }) => key),
-    ['snapshot.mode', 'skipped.operations', 'transforms.b.type'],
+    [
+      'snapshot.mode',
+      'skipped.operations',
+      'errors.tolerance',
+      'event.processing.failure.handling.mode',
+      'value.converter.schemas.enable',
+      'transforms.b.type',
+    ],
   );
 });
 

@@ -40,7 +40,12 @@ async function databaseProblems(config: CaptureConfig, context: PluginContext): 
     const state = await readState(sql, config);
     const { isSuperuser } = await serverOf(sql, config);
     for (const message of isSuperuser ? [] : triggerWarnings(state, config, { withSql: true }))
-      problems.push({ key: 'publication.event.trigger', message, isWarning: true, quotesOnly: 'publication.name' });
+      problems.push({
+        key: 'publication.event.trigger',
+        message,
+        isWarning: true,
+        quotesOnly: 'publication.name',
+      });
     return [...problems, ...readProblems(state, config)];
   } catch (error) {
     if (error instanceof MissingDriverError) return [{ key: 'connector.class', message: error.message }];

@@ -184,6 +184,7 @@ function isPattern(pattern: string): boolean {
 }
 
 function replicaProblems(config: CaptureConfig, settings: Settings): ConfigProblem[] {
+  const is = (key: string, value: string): boolean => settings[key]?.trim().toLowerCase() === value;
   const conflicts = {
     'snapshot.mode': !takesSnapshots(config) || config.snapshotMode === 'initial_only',
     'snapshot.repeat': !config.snapshotRepeat,
@@ -192,6 +193,10 @@ function replicaProblems(config: CaptureConfig, settings: Settings): ConfigProbl
     'decimal.handling.mode': config.decimalHandlingMode === 'double',
     'time.precision.mode': config.timePrecisionMode === 'connect',
     'binary.handling.mode': config.binaryHandlingMode !== 'bytes',
+    // The sink would delete a row that a snapshot has skipped.
+    'errors.tolerance': is('errors.tolerance', 'all'),
+    'event.processing.failure.handling.mode': config.eventProcessingFailureHandlingMode !== 'fail',
+    'value.converter.schemas.enable': is('value.converter.schemas.enable', 'false'),
   };
   const message =
     'With this value, the copy can differ from its source. Remove the setting, or replica.mode.';

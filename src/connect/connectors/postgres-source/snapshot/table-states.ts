@@ -118,7 +118,8 @@ export class TableStates {
       throw new Error(`the table ${name} cannot go from ${state.phase.name} to ${phase.name}`);
     this.set(name, { ...state, phase });
     if (phase.name !== 'reading' || !phase.scan.repeatReason || state.unsentFrom === undefined) return;
-    const rows = state.unsentFrom === 'any' ? 'no row' : 'no row that was written or rewritten since the interruption';
+    const rows =
+      state.unsentFrom === 'any' ? 'no row' : 'no row that was written or rewritten since the interruption';
     this.context.log.warn(
       `The topic may lack rows of ${name}, so its snapshot marks ${rows} as repeated. Some may arrive twice`,
     );

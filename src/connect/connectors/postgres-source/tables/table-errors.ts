@@ -14,9 +14,11 @@ import { type CaptureConfig, qualified, type TableName } from '../settings/confi
 export class TableErrors {
   private readonly progress: TaskProgress;
   private readonly isTolerant: boolean;
+  private readonly isReplica: boolean;
 
   constructor(config: CaptureConfig, { progress, settings }: Pick<SourceContext, 'progress' | 'settings'>) {
     this.progress = progress;
+    this.isReplica = config.replicaMode;
     this.isTolerant =
       settings['errors.tolerance']?.trim().toLowerCase() === 'all' ||
       config.eventProcessingFailureHandlingMode !== 'fail';
@@ -43,6 +45,7 @@ export class TableErrors {
     if (!(error instanceof DataError)) throw error;
     this.progress.of(qualified(table)).failed(error);
     if (this.isTolerant) return;
+    if (this.isReplica) throw error;
     throw new DataError(
       `${errorMessage(error)} To skip such changes and capture the other tables, set errors.tolerance=all.`,
       { cause: error },
