@@ -303,8 +303,11 @@ export class SourceRun {
         this.changed.notifyAll();
       })
       .catch((error: unknown) => {
-        if (this.limits !== undefined && isKafkaError(error, 'MESSAGE_TOO_LARGE'))
-          return session.fail(this.limits.errorAfterRefusal(encoded, error));
+        if (isKafkaError(error, 'MESSAGE_TOO_LARGE'))
+          return session.fail(
+            this.limits?.errorAfterRefusal(encoded, error) ??
+              new Error(`${error}. Raise that limit, and restart the task`, { cause: error }),
+          );
         // A permission was revoked. The next session checks it again, and pauses the source partitions of that topic.
         const isPermissionStale = this.deniedTopics !== undefined && isDeniedWrite(error);
         session.fail(isPermissionStale ? new RetriableError(errorMessage(error), { cause: error }) : error);

@@ -66,6 +66,19 @@ class SourceTable {
 const withOldRow = (table: string): string =>
   `CREATE TABLE ${table} (id int PRIMARY KEY, v text UNIQUE); INSERT INTO ${table} VALUES (9, 'old');`;
 
+async function reportsSnapshotReadWithoutMode(rig: Rig): Promise<void> {
+  const source = await SourceTable.create(rig, 'switched');
+  await rig.postgres.query(withOldRow('switched'));
+  await source.send(1, ['start', { id: 1 }, 'end']);
+  await rig.sink('switched', { topics: 'switched' });
+  await rig.has('switched', '1,9');
+  await rig.sink('switched', { ...REPLICA, 'topics.regex': 'switch.*' });
+  await shows(rig, 'switched', /for these topics: switched\./);
+  await source.send(2, ['start', { id: 1 }, 'end']);
+  await rig.has('switched', '1');
+  await shows(rig, 'switched', /^RUNNING $/);
+}
+
 async function deletesAfterAllPartitions(rig: Rig): Promise<void> {
   const source = await SourceTable.create(rig, 'split', 2);
   await rig.postgres.query(
@@ -231,6 +244,7 @@ async function isolatesTables(rig: Rig): Promise<void> {
 
 export async function checkReplicaSink(rig: Rig): Promise<void> {
   for (const check of [
+    reportsSnapshotReadWithoutMode,
     deletesAfterAllPartitions,
     keepsRowsAfterGaps,
     followsMigrations,

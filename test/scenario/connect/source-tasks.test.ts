@@ -121,6 +121,9 @@ describe('a source task', () => {
       await bench.until(() => bench.status.startsWith('FAILED'));
       assert.match(bench.status, /allow DescribeConfigs/);
       await failing.stop();
+      const intolerant = bench.start(bench.host([plugin]), SETTINGS);
+      await bench.until(() => /^FAILED.*Raise that limit/s.test(bench.status));
+      await intolerant.stop();
       const runner = bench.start(bench.host([plugin]), {
         ...settings,
         'producer.override.max.request.size': '1000',

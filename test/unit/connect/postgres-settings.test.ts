@@ -186,3 +186,10 @@ it('a driver property is refused only if the connection does not do what it asks
     'warning driver.ssl',
   ]);
 });
+
+it('replica.mode with a schema registry warns about the compatibility of subjects', () => {
+  const config = sourceConfig({ 'replica.mode': 'true' });
+  const [warning] = settingWarnings(config, { 'value.converter.schema.registry.url': 'http://localhost' });
+  assert.match(`${warning?.message}`, /NONE/);
+  assert.deepEqual(settingWarnings(config), []);
+});

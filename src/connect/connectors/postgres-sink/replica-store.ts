@@ -1,7 +1,7 @@
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
-import { HELD_TABLE, KEYS_TABLE, SNAPSHOTS_TABLE } from '../postgres/offsets-table.ts';
+import { HELD_TABLE, KEYS_TABLE, OFFSETS_TABLE, SNAPSHOTS_TABLE } from '../postgres/offsets-table.ts';
 import { type Database, DDL_LOCK } from './database.ts';
 import { initialState, type ReplicaState } from './replica-state.ts';
 import { FIRING_TRIGGERS } from './replica-triggers.ts';
@@ -96,4 +96,15 @@ export async function interruptSnapshots(
     `UPDATE ${SNAPSHOTS_TABLE} SET state = jsonb_set(state, $2, '"interrupted"') WHERE open_topic = $1 AND state #>> $2::text[] = 'reading'`,
     [topic, ['partitions', `${partition}`, 'phase']],
   );
+}
+
+/** The topics of which a sink has read records, in any mode, but no usable snapshot. */
+export async function topicsWithoutSnapshots(client: PostgresClient): Promise<string[]> {
+  if (!(await client.query('SELECT WHERE to_regclass($1) IS NOT NULL', [OFFSETS_TABLE])).rowCount) return [];
+  const usable = `EXCEPT SELECT state ->> 'topic' FROM ${SNAPSHOTS_TABLE}
+    WHERE state ->> 'generation' <> '0' AND coalesce(state ->> 'problem', 'noKey') = 'noKey'`;
+  const { rows } = await client.query<{ topic: string }>(
+    `SELECT DISTINCT topic FROM ${OFFSETS_TABLE} WHERE next_offset > 0 ${(await hasReplicaTables(client)) ? usable : ''} ORDER BY 1`,
+  );
+  return rows.map(({ topic }) => topic);
 }

@@ -6,9 +6,9 @@ import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import { type Change, changeOf, skipReasonOf } from './changes.ts';
 import type { Connection, Options } from './config.ts';
 import { Database } from './database.ts';
-import { HeldRowsMonitor } from './held-rows-monitor.ts';
 import { PendingRecords } from './pending-records.ts';
 import { ReplicaBatch } from './replica-batch.ts';
+import { ReplicaMonitor } from './replica-monitor.ts';
 import { prepareReplicaTables } from './replica-store.ts';
 import { isBadData, RowWriter, UNAVAILABLE_STATE } from './row-writer.ts';
 import type { Row } from './statements.ts';
@@ -24,7 +24,7 @@ export class PostgresSinkTask implements SinkTask {
   private readonly tables: Tables;
   private readonly writer: RowWriter;
   private readonly status: TableStatus;
-  private readonly heldRows: HeldRowsMonitor | undefined;
+  private readonly monitor: ReplicaMonitor | undefined;
   private database: Database | undefined;
   private storesOffsets = false;
 
@@ -35,8 +35,8 @@ export class PostgresSinkTask implements SinkTask {
     this.tables = new Tables(options, context);
     this.status = new TableStatus(context.progress);
     this.writer = new RowWriter(options, context, this.status);
-    this.heldRows = options.isReplica
-      ? new HeldRowsMonitor(connection, context, this.tables, this.status)
+    this.monitor = options.isReplica
+      ? new ReplicaMonitor(connection, context, this.tables, this.status)
       : undefined;
   }
 
@@ -57,7 +57,7 @@ export class PostgresSinkTask implements SinkTask {
 
   close(): void {
     this.disconnect();
-    this.heldRows?.close();
+    this.monitor?.close();
     this.status.close();
   }
 
@@ -86,7 +86,7 @@ export class PostgresSinkTask implements SinkTask {
     signal.throwIfAborted();
     await database.end('COMMIT');
     onCommit?.();
-    if (replica?.hasHeldRows) this.heldRows?.request();
+    if (replica?.hasHeldRows) this.monitor?.request();
     this.report(replica?.records() ?? rows, pending);
   }
 

@@ -1,5 +1,6 @@
 import type { ConfigProblem, Settings } from '../../core/config.ts';
 import { DataError } from '../../core/errors.ts';
+import { wholeMatch } from '../../core/patterns.ts';
 import { tableOf } from './changes.ts';
 import type { Options } from './config.ts';
 
@@ -10,6 +11,12 @@ function mayRoute(settings: Settings): boolean {
       /^transforms\..+\.route\.by\.field$/.test(key) ||
       (/^transforms\..+\.type$/.test(key) && !/ExtractNewRecordState\s*$/.test(value)),
   );
+}
+
+export function isSubscribed(topic: string, settings: Settings): boolean {
+  const pattern = settings['topics.regex']?.trim();
+  if (pattern) return wholeMatch('topics.regex', pattern).test(topic);
+  return settings['topics']?.match(/[^,\s]+/g)?.includes(topic) ?? false;
 }
 
 /** The table of each listed topic, or undefined if only the records can tell. */

@@ -75,7 +75,7 @@ export const postgresSource = sourceConnector({
     const problems = settingProblems(config, context.settings);
     return problems.length > 0 ? problems : databaseProblems(config, context);
   },
-  warnings: settingWarnings,
+  warnings: (config, { settings }) => settingWarnings(config, settings),
   open(config, context) {
     // Names from the configuration become part of replication commands, which have no parameters.
     const [problem] = settingProblems(config, context.settings);

@@ -159,13 +159,22 @@ function unsupported(config: Settings): ConfigProblem[] {
   });
 }
 
-export function settingWarnings(config: CaptureConfig): ConfigProblem[] {
+export function settingWarnings(config: CaptureConfig, settings: Settings = {}): ConfigProblem[] {
   const { pluginName } = config;
   const warnings: ConfigProblem[] = [];
   if (config.heartbeatActionQuery && config.heartbeatIntervalMs === 0)
     warnings.push({
       key: 'heartbeat.action.query',
       message: 'heartbeat.action.query has no effect: set heartbeat.interval.ms',
+    });
+  if (
+    config.replicaMode &&
+    Object.keys(settings).some((key) => key.endsWith('.converter.schema.registry.url'))
+  )
+    warnings.push({
+      key: 'replica.mode',
+      message:
+        "With replica.mode, a migration can fail the task unless the subjects' compatibility in the schema registry is NONE",
     });
   if (pluginName === 'pgoutput') return warnings;
   const message = `plugin.name has no effect: the connector uses pgoutput and a publication, so it needs a new slot in place of one of ${pluginName}`;
