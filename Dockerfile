@@ -11,6 +11,7 @@ FROM scratch AS base
 COPY --from=build /rootfs/ /
 ENV PATH=/usr/local/bin:/usr/bin:/usr/sbin
 ENV HOME=/var/lib/streamkeeper
+ENV BASH_ENV=/usr/lib/streamkeeper/shell-startup
 ENV KAFKA_HOME=/opt/kafka
 ENV ZOOCFGDIR=/conf
 ENV STREAMKEEPER_CODE_CACHE_FILE=/var/cache/streamkeeper/code.v8cache

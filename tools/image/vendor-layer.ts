@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { VOLUME_PATHS } from '../../src/image/data-directories.ts';
 import type { Layer } from './layer.ts';
 import { readManifest } from './package-layer.ts';
+import { TEMPORARY_VOLUME_PATHS } from './shell-startup.ts';
 import { BROKER_COMMAND, IMAGE_PROGRAM, PACKAGE_DIRECTORY, WORKING_DIRECTORY } from './targets.ts';
 
 const KAFKA_HOMES = ['/opt/kafka', '/opt/bitnami/kafka'];
@@ -12,9 +13,7 @@ const ZOOKEEPER_HOMES = ['/opt/zookeeper', '/opt/bitnami/zookeeper'];
 /** Any user id may write here. There is no sticky bit, because `sed -i` replaces files that root owns. */
 const WRITABLE_DIRECTORIES = [
   WORKING_DIRECTORY,
-  ...VOLUME_PATHS,
-  // Start commands delete the data directories that the image has here.
-  '/tmp',
+  ...VOLUME_PATHS.filter((path) => !TEMPORARY_VOLUME_PATHS.includes(path)),
   // Apache and Confluent
   '/etc/confluent/docker',
   '/etc/kafka',
@@ -43,6 +42,14 @@ const AS_BROKER = `exec -a 'kafka.Kafka node' node ${IMAGE_PROGRAM}`;
 const RUN_BROKER = `${AS_BROKER} run`;
 const RUN_ZOOKEEPER = `exec ${IMAGE_PROGRAM} zookeeper`;
 const RUN_ARGUMENTS = 'exec "$@"';
+/** The warning omits the argument, which may contain a password. */
+const EXPORT_ARGUMENTS = `for word; do
+  if [[ $word =~ ^[A-Za-z_][A-Za-z0-9_]*= ]]; then
+    export "$word"
+  else
+    echo "$0 ignores an argument that is not a variable. Write it as in KAFKA_NUM_PARTITIONS=3" >&2
+  fi
+done`;
 
 /** Testcontainers and Compose files edit these. They append commands to `configure`, so it must not use `exec`. */
 const CONFLUENT_SCRIPTS = {
@@ -50,7 +57,7 @@ const CONFLUENT_SCRIPTS = {
   configure: `${IMAGE_PROGRAM} configure`,
   ensure: '# The broker itself checks its directories and waits for ZooKeeper.',
   launch: `${AS_BROKER} launch`,
-  run: '/etc/confluent/docker/configure\n/etc/confluent/docker/ensure\nexec /etc/confluent/docker/launch',
+  run: `${EXPORT_ARGUMENTS}\n/etc/confluent/docker/configure\n/etc/confluent/docker/ensure\nexec /etc/confluent/docker/launch`,
 };
 
 /** Without a mounted zoo.cfg, the configuration is the one that the variables give. */
@@ -68,7 +75,7 @@ const SCRIPTS = {
   [BROKER_COMMAND]: `if [[ -e /etc/kafka/docker/run ]]; then exec /etc/kafka/docker/run; fi\n${RUN_BROKER}`,
   '/usr/bin/zkServer': ZK_SERVER,
   '/usr/bin/zkServer.sh': ZK_SERVER,
-  '/etc/kafka/docker/run': RUN_BROKER,
+  '/etc/kafka/docker/run': `${EXPORT_ARGUMENTS}\n${RUN_BROKER}`,
   '/opt/bitnami/scripts/kafka/entrypoint.sh': RUN_ARGUMENTS,
   '/opt/bitnami/scripts/kafka/run.sh': RUN_BROKER,
   '/opt/bitnami/scripts/zookeeper/entrypoint.sh': RUN_ARGUMENTS,

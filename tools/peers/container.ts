@@ -197,7 +197,8 @@ export class Container {
       pair.join('='),
     );
     const chroot = ['chroot', `--userspec=${user}`, '--groups=', join(this.directory, 'root')];
-    const inDirectory = ['/bin/sh', '-c', `${first}cd "$0" && exec "$@"`, WORKING_DIRECTORY];
+    // Not `sh`, which would run the image's startup file before the command does.
+    const inDirectory = ['/bin/bash', '-c', `${first}cd "$0" && exec "$@"`, WORKING_DIRECTORY];
     return [...chroot, ...inDirectory, 'env', '-i', ...variables, ...command];
   }
 }

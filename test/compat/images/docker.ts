@@ -218,12 +218,32 @@ function checkAllInOne(host: DockerHost): Promise<string> {
   });
 }
 
+function checkTemporaryDirectories(host: DockerHost): Promise<string> {
+  const command = ['mkdir /tmp/kafka-logs; touch /tmp/kraft-combined-logs/file; echo created'];
+  const common = {
+    ...service('broker'),
+    read_only: false,
+    volumes: ['data:/tmp/kraft-combined-logs'],
+    command,
+  };
+  const services = {
+    sh: { ...common, entrypoint: ['sh', '-ec'] },
+    bash: { ...common, entrypoint: ['bash', '-ec'], init: true },
+  };
+  return inProject(host, { 'compose.yaml': { services, volumes: { data: {} } } }, async (shell) => {
+    for (const name of Object.keys(services))
+      assert.equal(await shell(`docker compose run --rm -T ${name} </dev/null`), 'created');
+    return 'a command found only the mounted directory in /tmp, and could write to it';
+  });
+}
+
 const PARTS: Readonly<Record<string, (host: DockerHost) => Promise<string>>> = {
   compose: checkComposeGuide,
   memory: checkMemoryLimit,
   cluster: checkCluster,
   host: checkBrokerOnHost,
   all: checkAllInOne,
+  tmp: checkTemporaryDirectories,
 };
 
 /** `DOCKER_PARTS=compose,memory` selects parts. */
