@@ -70,8 +70,11 @@ export function useCluster(hooks: RunnerHooks, options: UseClusterOptions = {}):
     } else if (reset === 'auto')
       await cluster.restartForTest(prepared, {
         reserved: isFirst || cluster.outliving.hasRejoiningGroups ? 'all' : 'fetched',
-        onOtherId: (id, nextId) =>
-          suggestRestart(`a schema gets the id ${id} instead of ${nextId}, because earlier ids stay valid`),
+        onOtherId: (id, nextId) => {
+          // With 'restart', a running application would decode records with the wrong cached schema.
+          if (cluster.outliving.hasRejoiningGroups) return;
+          suggestRestart(`a schema gets the id ${id} instead of ${nextId}, because earlier ids stay valid`);
+        },
       });
     else await (prepared === undefined ? cluster.reset() : cluster.restore(prepared));
   };

@@ -313,6 +313,21 @@ test("a closed client's schema id stays valid, with one warning unless reset is 
   assert.match(String(mock.calls[0]?.arguments[0]), /id 2 instead of 1.*reset: 'restart'/);
 });
 
+test('schema ids continue without a warning under a group member that joins again', async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  const { cluster, nextTest } = await suite(t);
+  await using _app = application(cluster, { autoOffsetReset: 'earliest', heartbeatIntervalMs: 100 });
+  const ids: number[] = [];
+  for (const name of ['Order', 'Payment']) {
+    await nextTest();
+    const registry = registryOf(cluster);
+    ids.push(await registry.register('events', avro(name)));
+    registry.close();
+  }
+  assert.deepEqual(ids, [1, 2]);
+  assert.equal(mock.callCount(), 0);
+});
+
 test('offsets continue for an earliest consumer without a group, with one warning', async (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
   const { cluster, nextTest } = await suite(t);
