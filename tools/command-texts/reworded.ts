@@ -19,6 +19,11 @@ const REWORDED: readonly (readonly [apache: string, ours: string])[] = [
     'Warning: support for ACL…client.',
     'Warning: direct access to the ACLs in ZooKeeper is deprecated. Connect with --bootstrap-server.',
   ],
+  ['--zookeeper is deprecated and…Kafka.', '--zookeeper is deprecated.'],
+  [
+    'Use --bootstrap-server instead…connect to.',
+    'When a broker is running, connect with --bootstrap-server.',
+  ],
   ['Only one of --% or --% must be specified', '--$1 conflicts with --$2: remove one of them'],
   ['At most one of --% and --% may…specified', '--$1 conflicts with --$2: remove one of them'],
   [
@@ -212,6 +217,8 @@ const REWORDED: readonly (readonly [apache: string, ours: string])[] = [
     'No JAAS configuration…property % or…keystore.location',
     'The command has no ZooKeeper credentials. Name a JAAS file with -D$1 in KAFKA_OPTS, or a file with TLS and keystore settings with --zk-tls-config-file',
   ],
+  ['The following secure root…ZooKeeper:', 'These znodes of a Kafka cluster are missing:'],
+  ['That might be due…the command.', 'Check the chroot in --zookeeper.connect.'],
   ['Latency testing requires…or all', 'The test waits for each acknowledgement: set acks to 1 or all'],
 ];
 

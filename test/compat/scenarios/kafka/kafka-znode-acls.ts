@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createAdmin, createProducer } from '../../../../src/clients/kafka/index.ts';
 import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { settledEpochsPath } from '../../../../src/kafka/zk/znodes/settled-epochs.ts';
+import { reworded } from '../../../../tools/command-texts/reworded.ts';
 import type { Daemon } from '../../../../tools/peers/process.ts';
 import { freePorts, startApacheBroker, startOurBroker } from '../../../../tools/peers/targets.ts';
 import type { Toolbox } from '../../../../tools/peers/toolbox.ts';
@@ -66,7 +67,7 @@ class TwoClusters {
     await live(`127.0.0.1:${port}`);
   }
 
-  /** Both commands must have the same exit code and output, except for random values. */
+  /** Both commands must have the same exit code and output, except for random values and reworded warnings. */
   async command(name: keyof typeof MAIN_CLASSES, args: (chroot: string) => string[]): Promise<string> {
     const { zk, toolbox } = this;
     const env = { JAVA_TOOL_OPTIONS: `${NO_FIPS} ${zk.loginFlag()}` };
@@ -74,11 +75,11 @@ class TwoClusters {
       await toolbox.javaTool(await toolbox.apache(), MAIN_CLASSES[name], args('/apache/kafka'), { env }),
       await zk.ours(`${name}.sh`, args('/ours/kafka'), { KAFKA_OPTS: zk.loginFlag() }),
     ];
-    const [apache, ours] = outcomes.map(
+    const [apache = '', ours = ''] = outcomes.map(
       ({ code, stdout }) => `${code} ${stdout.replaceAll(/(salt|_key)=[^,]+/g, '$1')}`,
     );
-    assert.equal(ours, apache, outcomes.map(({ stderr }) => stderr).join('\n'));
-    return ours ?? '';
+    assert.equal(ours, reworded(apache), outcomes.map(({ stderr }) => stderr).join('\n'));
+    return ours;
   }
 
   /** The ACLs of all nodes, which are the same on both sides. */
