@@ -269,9 +269,14 @@ export class LogDirectory {
       );
     this.checkCase(key);
     const state = { cleanShutdown: true, logStartOffset: 0, recoveryPoint: 0 };
-    return context.failures.guardRepeatable(logDir, `create ${directory}`, () =>
-      runBlocking(openLog(context, { topicPartition, logDir, directory, config, ...state })),
-    );
+    return context.failures.guardRepeatable(logDir, `create ${directory}`, () => {
+      // Opening the log would create its parent again, and so hide the loss of everything that was in it.
+      if (this.env.disk.stat(logDir) === undefined) {
+        context.failures.fail(logDir, `create ${directory}`, new Error(`${logDir} no longer exists`));
+        context.failures.check(logDir);
+      }
+      return runBlocking(openLog(context, { topicPartition, logDir, directory, config, ...state }));
+    });
   }
 
   /**

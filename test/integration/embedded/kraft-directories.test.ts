@@ -19,8 +19,6 @@ it('a KRaft node stops when the log directory with its metadata fails', options,
     'controller.listener.names': 'CONTROLLER',
     listeners: 'PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0',
     'log.dirs': `${first},${second}`,
-    'log.flush.offset.checkpoint.interval.ms': '50',
-    'replica.high.watermark.checkpoint.interval.ms': '50',
   }).map(([key, value]) => ({ key, value, where: 'the test' }));
   let onFatal: (reason: string) => void = () => {};
   const fatal = new Promise<string>((resolve) => {

@@ -52,6 +52,15 @@ describe('the log manager', () => {
     assert.throws(() => manager.createFuture(log, '/b'), STORAGE_ERROR);
   });
 
+  it('takes a directory that has disappeared offline instead of creating it again for a log', async () => {
+    const { manager, env } = await twoDirectories();
+    env.disk.rename('/b', '/elsewhere');
+    assert.equal(manager.getOrCreate(B, NEW).logDir, '/a');
+    await env.pass();
+    assert.deepEqual(manager.offlineLogDirs, ['/b']);
+    assert.equal(env.disk.stat('/b'), undefined);
+  });
+
   it('describes a directory that cannot be measured as offline', async () => {
     const { manager, env, log } = await twoDirectories();
     env.disks.break('/a');
