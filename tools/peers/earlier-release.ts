@@ -1,7 +1,14 @@
 import { run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
-const COMMITS = { 1: '9ea0bd8', 2: 'b0d34682', 3: 'b18025f0', 4: 'eb2454e1', 5: '1d7b80a0' } as const;
+const COMMITS = {
+  1: '9ea0bd8',
+  2: 'b0d34682',
+  3: 'b18025f0',
+  4: 'eb2454e1',
+  5: '1d7b80a0',
+  6: '12f25f8e',
+} as const;
 
 export type Release = keyof typeof COMMITS;
 

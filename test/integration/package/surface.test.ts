@@ -205,6 +205,9 @@ const COMPATIBLE_WITH_5: readonly string[] = [
   'connect source PostgresSource publication.event.trigger is: -true +null',
 ];
 
+/** Differences from release 6 that break no program. */
+const COMPATIBLE_WITH_6: readonly string[] = [];
+
 /** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
 const RENAMED = new Map([
   ['ClassicMessage', 'ZooKeeperMessage'],
@@ -244,6 +247,7 @@ describe('the public surface', () => {
     [3, 'b18025f0', COMPATIBLE_WITH_3],
     [4, 'eb2454e1', COMPATIBLE_WITH_4],
     [5, '1d7b80a0', COMPATIBLE_WITH_5],
+    [6, '12f25f8e', COMPATIBLE_WITH_6],
   ] as const) {
     it(`of commit ${commit} is still there, except for the listed differences`, () => {
       assert.deepEqual(brokenFacts(recordedSurface(release), today).sort(), compatible.toSorted());
@@ -265,7 +269,7 @@ describe('the public surface', () => {
 
   it('of the latest release covers the entry points of the schema registry, streams and Connect', () => {
     for (const entry of ['schema-registry', 'streams', 'connect'])
-      assert.ok(recordedSurface(5).includes(`\nexport ./${entry} `), entry);
+      assert.ok(recordedSurface(6).includes(`\nexport ./${entry} `), entry);
   });
 
   it('contains no path of this machine', () => {
