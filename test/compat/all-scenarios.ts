@@ -1,3 +1,4 @@
+import { comparisonScenarios } from './comparison/all-tables.ts';
 import { largeNodeScenario } from './console/large-node.ts';
 import type { Scenario } from './scenario.ts';
 import { apacheSuitesScenarios } from './scenarios/apache-suites.ts';
@@ -246,6 +247,7 @@ export const allScenarios: readonly Scenario[] = [
   ...documentationScenarios,
   ...earlierReleasesScenarios,
   releaseTestsScenario,
+  ...comparisonScenarios,
   ...installationScenarios,
   ...imageScenarios,
   ...platformScenarios,

@@ -3,6 +3,7 @@
  * A scenario installs what it finds missing, and it is the scenario that fails or is skipped where that cannot be done.
  */
 import { mapConcurrently } from '../../src/base/concurrency-limiter.ts';
+import { buildRelease, LAST_RELEASE } from '../../tools/peers/earlier-release.ts';
 import { installJavaKitTools } from '../../tools/peers/java-kit.ts';
 import { POSTGRES_VERSIONS, postgresPrograms } from '../../tools/peers/postgres.ts';
 import { bun } from '../../tools/peers/runtimes.ts';
@@ -23,6 +24,7 @@ const installs: Record<string, () => Promise<unknown>> = {
   "the Java library's dependencies": () => installJavaKitTools(toolbox),
   "Apache's test suites": () =>
     Promise.all(allSuites.filter(({ quick }) => quick.length > 0).map((suite) => buildSuite(toolbox, suite))),
+  'the last release': () => buildRelease(toolbox, LAST_RELEASE),
   Bun: () => bun(toolbox),
   kcat: () => toolbox.kcat(),
   Chromium: () => toolbox.chromium(),

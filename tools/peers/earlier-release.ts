@@ -14,6 +14,8 @@ export type Release = keyof typeof COMMITS;
 
 export const RELEASES = Object.keys(COMMITS).map(Number) as readonly Release[];
 
+export const LAST_RELEASE = Math.max(...RELEASES) as Release;
+
 /** Writes the files of a release, from the repository's history, into `directory`. */
 export async function extractRelease(toolbox: Toolbox, release: Release, directory: string): Promise<void> {
   const commit = COMMITS[release];

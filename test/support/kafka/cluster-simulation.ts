@@ -12,6 +12,10 @@ import { CreateTopics, Metadata } from './pairs.ts';
 import { ConnectionLostError, RawKafkaClient } from './raw-kafka-client.ts';
 
 const PORT = 9092;
+const SERVERS = { loadBrokerConfig, startBroker, startZooKeeperServer };
+
+/** The code that the hosts run: today's, or an earlier release's. */
+export type Servers = typeof SERVERS;
 
 export interface SimulatedPartition {
   leader: number;
@@ -29,8 +33,10 @@ export class ClusterSimulation {
   readonly interceptors: RequestInterceptor[] = [];
   private readonly settings: Readonly<Record<string, string>>;
   private readonly hosts = new Map<number, SimHost>();
+  private readonly servers: Servers;
 
-  constructor(seed: number, settings: Readonly<Record<string, string>> = {}) {
+  constructor(seed: number, settings: Readonly<Record<string, string>> = {}, servers = SERVERS) {
+    this.servers = servers;
     this.sim = new Simulation({ seed });
     this.settings = settings;
   }
@@ -52,7 +58,7 @@ export class ClusterSimulation {
 
   async startZooKeeper(tickTimeMs = 500): Promise<void> {
     const { env } = this.sim.host('zk');
-    await startZooKeeperServer(env, { dataDir: '/zookeeper', clientPort: 2181, tickTimeMs });
+    await this.servers.startZooKeeperServer(env, { dataDir: '/zookeeper', clientPort: 2181, tickTimeMs });
   }
 
   host(id: number): SimHost {
@@ -81,7 +87,8 @@ export class ClusterSimulation {
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
     const options = { interceptors: this.interceptors, ...more };
-    const broker = await startBroker(host.env, loadBrokerConfig(given).config, options);
+    const { config } = this.servers.loadBrokerConfig(given);
+    const broker = await this.servers.startBroker(host.env, config, options);
     this.brokers.set(id, broker);
     return broker;
   }
