@@ -31,6 +31,7 @@ import {
   type RequestContext,
 } from './common/handler.ts';
 import { LeaderHints } from './common/leader-hints.ts';
+import { RefusedSequences } from './common/refused-sequences.ts';
 import type { TransactionGate } from './common/transaction-gate.ts';
 
 export interface ProduceDependencies {
@@ -73,6 +74,12 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
 const ADMIN_CLIENT_ID = '__admin_client';
 
 const UNKNOWN_PARTITION = failedAppend(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+const UNKNOWN_TOPIC_ID = failedAppend(ErrorCode.UNKNOWN_TOPIC_ID);
+/** Producers retry this error with the same sequence. Some treat OUT_OF_ORDER_SEQUENCE_NUMBER as fatal. */
+const OVERTAKING = failedAppend(
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  'An earlier batch of this producer was refused, and must be retried first',
+);
 
 interface TopicResponse {
   /** Empty if the topic id is unknown. */
@@ -96,6 +103,7 @@ interface Accepted extends PartitionAppend {
 export function produceHandler({ replicas, metadata, gate }: ProduceDependencies): Handler {
   /** Per connection: resolves when its latest transactional request has reached the logs. */
   const admitting = new WeakMap<RequestContext['connection'], Promise<void>>();
+  const sequences = new RefusedSequences(replicas);
   return handler({
     request: ProduceRequest,
     response: ProduceResponse,
@@ -110,6 +118,7 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
         request,
         context,
         metadata,
+        sequences,
         requestError(request, context, producer),
       );
       const append = (verified: readonly Accepted[]) => {
@@ -172,6 +181,7 @@ function checkPartitions(
   request: Request,
   context: RequestContext,
   { image }: MetadataCache,
+  sequences: RefusedSequences,
   refusedRequest: PartitionAppended | undefined,
 ): { responses: TopicResponse[]; accepted: Accepted[] } {
   const responses: TopicResponse[] = [];
@@ -179,6 +189,7 @@ function checkPartitions(
   const meter = context.meter?.measuresTime ? context.meter : undefined;
   for (const { name, topicId, partitionData } of request.topicData) {
     const topic = context.apiVersion >= TOPIC_ID_VERSION ? (image.topicById(topicId)?.name ?? '') : name;
+    const topicKey = context.apiVersion >= TOPIC_ID_VERSION ? topicId : name;
     const denied = refusedRequest ?? topicError(context, topic);
     const internal = internalTopicError(context, topic);
     const known = image.topic(topic)?.partitions;
@@ -188,7 +199,20 @@ function checkPartitions(
       const refusal =
         denied ??
         (topicPartition === undefined ? UNKNOWN_PARTITION : (refuse(request, context, records) ?? internal));
-      if (refusal !== undefined || topicPartition === undefined || records === null)
+      const isKnown = topicPartition !== undefined;
+      // Only a batch that the producer may retry has to stay in order.
+      const isRetriable =
+        refusal === undefined || refusal === UNKNOWN_PARTITION || refusal === UNKNOWN_TOPIC_ID;
+      if (
+        isRetriable &&
+        records !== null &&
+        sequences.overtakes(
+          { topic, topicKey, partition: index, records, acks: request.acks, isKnown },
+          context,
+        )
+      )
+        setResult(response, OVERTAKING);
+      else if (refusal !== undefined || topicPartition === undefined || records === null)
         setResult(response, refusal);
       else accepted.push({ topicPartition, records, meter, verification: undefined, topicId, response });
       return response;
@@ -244,7 +268,7 @@ function requestError(
 }
 
 function topicError(context: RequestContext, topic: string): PartitionAppended | undefined {
-  if (topic === '' && context.apiVersion >= TOPIC_ID_VERSION) return failedAppend(ErrorCode.UNKNOWN_TOPIC_ID);
+  if (topic === '' && context.apiVersion >= TOPIC_ID_VERSION) return UNKNOWN_TOPIC_ID;
   return may(context, 'WRITE', 'TOPIC', topic)
     ? undefined
     : failedAppend(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
@@ -261,7 +285,7 @@ function withoutRecreated(
   return accepted.filter(({ topicPartition, topicId, response }) => {
     const partition = replicas.lookup(topicPartition);
     if (isRefused(partition) || partition.isOfTopic(topicId)) return true;
-    setResult(response, failedAppend(ErrorCode.UNKNOWN_TOPIC_ID));
+    setResult(response, UNKNOWN_TOPIC_ID);
     return false;
   });
 }

@@ -14,6 +14,7 @@ it('records of a transaction are appended in the order of their connection, whic
     metadata: { image: { topic: () => ({ partitions: new Map([[0, {}]]) }) } },
     gate: { open: () => new Promise((resolve) => verify.push(() => resolve([{ error: 0 }]))) },
     replicas: {
+      lookup: () => ({ leadership: {} }),
       append(_: unknown, appends: PartitionAppend[]) {
         for (const { records } of appends) appended.push(records.readInt32BE(BatchField.baseSequence));
         // Replication that completes immediately.
