@@ -1,7 +1,9 @@
 import { addInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { batchesOf, NO_TIMESTAMP, type RecordBatch } from '../../wire/kafka/records/batch.ts';
+import { isJavaReadable } from '../../wire/kafka/records/java-readable.ts';
 import { RecordScanner } from '../../wire/kafka/records/record-scanner.ts';
+import { rawBody } from '../../wire/kafka/records/records.ts';
 import { smallBody } from '../../wire/kafka/records/scan-records.ts';
 
 /**
@@ -70,5 +72,6 @@ function summarize(batch: RecordBatch, body: Buffer): number[] {
     maxTimestamp = Math.max(maxTimestamp, timestamp);
     hasAllKeys &&= scanner.hasKey;
   }
+  if (body.length === 0 || !isJavaReadable(batch.compression, rawBody(batch), body)) return [];
   return [Math.min(minTimestamp, maxTimestamp), maxTimestamp, Number(hasAllKeys)];
 }

@@ -86,11 +86,17 @@ const MAX_RECORD_ERRORS = 10_000;
 const MAX_COMPRESSION_RATIO = 1032;
 /** How many times larger records can be in an old format than in the current one. */
 const OLD_FORMAT_FACTOR = 5;
+/**
+ * How far a batch that is rebuilt for Java's consumer may exceed `max.message.bytes`. Its producer kept to the limit,
+ * but may have compressed better.
+ */
+const REBUILT_SIZE_FACTOR = 2;
 
 /**
  * Validates a producer's records like Apache's `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`:
  * size, checksum, record count against offsets, record structure, keys on compacted topics, and timestamps.
- * Sets the append time, and rebuilds batches that need another format or codec or have wrong inner offsets.
+ * Sets the append time, and rebuilds batches that need another format or codec or have wrong inner offsets,
+ * and those that Java's consumer may be unable to decompress.
  * Throws {@link RecordsRejectedError}. Small batches that are stored as sent need no steps. For others, each
  * step yields its estimated microseconds.
  */
@@ -149,6 +155,10 @@ function accept(tookUs: number, check: RecordCheck): Validation {
   const { batch, options } = check;
   // Some old clients write wrong inner offsets in compressed batches. Renumber them instead of rejecting.
   if (!check.sequential && batch.isCompressed) return rebuild([batch], batch.compression, options);
+  if (!check.isJavaReadable) {
+    const maxMessageBytes = options.maxMessageBytes * REBUILT_SIZE_FACTOR;
+    return rebuild([batch], batch.compression, options, maxMessageBytes);
+  }
   const logAppendTimeMs = stamp(batch, check.maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
   return {
@@ -223,6 +233,7 @@ class RecordCheck implements RecordVisitor {
   /** The results of {@link scan}. */
   maxTimestamp: Int64 = NO_TIMESTAMP;
   sequential = true;
+  isJavaReadable = true;
   private readonly isAppendTime: boolean;
   private readonly baseTimestamp: Int64;
   private index = 0;
@@ -251,6 +262,10 @@ class RecordCheck implements RecordVisitor {
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
     if (offsetDelta !== this.index) this.sequential = false;
     this.check(hasKey, timestamp);
+  }
+
+  onUnreadableByJava(): void {
+    this.isJavaReadable = false;
   }
 
   /** Checks the next record. */
@@ -352,6 +367,7 @@ function* rebuild(
   batches: readonly RecordBatch[],
   target: CompressionName,
   options: ValidationOptions,
+  maxBytes: number = options.maxMessageBytes,
 ): Steps<ValidatedRecords> {
   const [first] = batches;
   if (first === undefined) throw invalid('there is no batch');
@@ -367,7 +383,7 @@ function* rebuild(
   });
   const readBytes = yield* checkRecords(batches, target, options, (record) => void builder.append(record));
   const records = yield* builder.buildInSteps();
-  checkConverted(records, options);
+  checkConverted(records, options, maxBytes);
   return rebuilt(readBytes, records, appendTime ? options.nowMs : -1);
 }
 
@@ -403,7 +419,7 @@ function* rebuildLegacy(
     return builder.append({ offset: offset++, timestamp, key, value });
   });
   const records = yield* builder.build();
-  checkConverted(records, options);
+  checkConverted(records, options, options.maxMessageBytes);
   return rebuilt(readBytes, records, appendTime ? options.nowMs : -1);
 }
 
@@ -438,9 +454,9 @@ function* checkRecords(
   return readBytes;
 }
 
-function checkConverted(records: Buffer, options: ValidationOptions): void {
+function checkConverted(records: Buffer, options: ValidationOptions, maxBytes: number): void {
   for (const { sizeInBytes } of batchesIn(records)) {
-    if (sizeInBytes <= options.maxMessageBytes) continue;
+    if (sizeInBytes <= maxBytes) continue;
     throw new RecordsRejectedError(
       'MESSAGE_TOO_LARGE',
       `a batch of ${sizeInBytes} bytes after conversion is larger than max.message.bytes (${options.maxMessageBytes})`,

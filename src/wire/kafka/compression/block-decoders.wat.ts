@@ -76,6 +76,10 @@ const LZ4_LONG_LENGTH = `
       ${add('$length', '(local.get $more)')}
       (br_if $longer (i32.eq (local.get $more) (i32.const 255))))))`;
 
+/**
+ * As strict as Java's decoder, on which validation relies: five literals must follow the last match, and no match may
+ * start within 12 bytes of the limit.
+ */
 const LZ4 = `
   (func (export "lz4") ${PROLOGUE}
     (loop $sequence (result i32)
@@ -83,7 +87,10 @@ const LZ4 = `
       (local.set $length (i32.shr_u (local.get $token) (i32.const 4)))
       ${LZ4_LONG_LENGTH}
       ${COPY_LITERALS}
-      (if (i32.eq (local.get $at) (local.get $end)) (then (return (local.get $to))))
+      (if (i32.eq (local.get $at) (local.get $end)) (then
+        (if (local.get $distance) (then ${failIf('(i32.lt_u (local.get $length) (i32.const 5))')}))
+        (return (local.get $to))))
+      ${failIf('(i32.lt_u (i32.sub (local.get $limit) (local.get $to)) (i32.const 12))')}
       ${read('$distance', 2)}
       (local.set $length (i32.and (local.get $token) (i32.const 15)))
       ${LZ4_LONG_LENGTH}

@@ -2,8 +2,8 @@
 export const MIN_MATCH_BYTES = 4;
 const MAX_DISTANCE = 0xffff;
 /** LZ4 requires that a block ends with five literals, and that its last match starts 12 bytes before the end. */
-const LAST_LITERALS = 5;
-const LAST_MATCH_MARGIN = 12;
+export const LAST_LITERALS = 5;
+export const LAST_MATCH_MARGIN = 12;
 const MAX_HASH_BITS = 14;
 
 /** The bytes from `literalsAt` to `matchAt` are literals. The next `length` bytes repeat those `distance` back. */

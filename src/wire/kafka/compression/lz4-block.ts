@@ -3,7 +3,7 @@ import { nativeAddon } from '../../../base/optional-module.ts';
 import { copyLiterals } from './copy-bytes.ts';
 import { DecodeBuffer, decodeLiterals, decodeMatch } from './decode-buffer.ts';
 import { DecompressionError } from './errors.ts';
-import { findMatches, MIN_MATCH_BYTES } from './find-matches.ts';
+import { findMatches, LAST_LITERALS, LAST_MATCH_MARGIN, MIN_MATCH_BYTES } from './find-matches.ts';
 
 export const lz4Addon = nativeAddon<typeof import('lz4-napi')>('lz4-napi', [
   'compressSync',
@@ -100,6 +100,26 @@ function decodeLz4Block(
   }
   // A block must end with literals.
   throw damaged();
+}
+
+/**
+ * Whether a block that can be decoded has output and ends as liblz4 requires, given a buffer of `maxBytes`. Reads only
+ * the lengths.
+ */
+export function hasValidLz4Ending(block: Buffer, maxBytes: number): boolean {
+  for (let at = 0, to = 0; at < block.length; ) {
+    const token = block[at++] ?? 0;
+    let literals = token >> 4;
+    for (let more = literals === LONG ? 255 : 0; more === 255; literals += more) more = block[at++] ?? 0;
+    at += literals;
+    if (at === block.length) return literals >= (to === 0 ? 1 : LAST_LITERALS) && to + literals <= maxBytes;
+    to += literals;
+    if (maxBytes - to < LAST_MATCH_MARGIN) return false;
+    at += 2;
+    to += MIN_MATCH_BYTES + (token & LONG);
+    for (let more = (token & LONG) === LONG ? 255 : 0; more === 255; to += more) more = block[at++] ?? 0;
+  }
+  return false;
 }
 
 function damaged(options?: ErrorOptions): DecompressionError {

@@ -1,7 +1,9 @@
+import type { Steps } from '../../../base/steps.ts';
 import type { BlockDecoders } from './block-decoders.ts';
 import { NOT_DECODED } from './decode-buffer.ts';
 import { DecompressionError, DecompressionLimitError } from './errors.ts';
-import { compressLz4Block, decompressLz4Block, lz4Addon } from './lz4-block.ts';
+import { compressLz4Block, decompressLz4Block, hasValidLz4Ending, lz4Addon } from './lz4-block.ts';
+import { xxh32 } from './xxh32.ts';
 
 /**
  * The standard LZ4 frame format. Magic 0 has a historical bug: its header checksum also covers the frame's
@@ -21,6 +23,8 @@ const MAX_RATIO = 255;
 /** How far back a block may refer. */
 const WINDOW_BYTES = 64 * 1024;
 const INDEPENDENT_BLOCKS = 0x20;
+/** Approximate throughput of {@link hasValidLz4Ending}. */
+const CHECKED_BYTES_PER_US = 300;
 
 interface FrameHeader {
   flags: number;
@@ -99,15 +103,16 @@ export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Gene
 }
 
 /**
- * Decompresses a frame like those of Java clients with `decoders`. Returns the output's length, or
- * {@link NOT_DECODED}, also for a valid frame with other features.
+ * Decompresses a frame with `decoders`. Returns the output's length, or
+ * {@link NOT_DECODED}, also for a valid frame that Java's decoder may refuse.
  */
 export function decodeLz4Frame(bytes: Buffer, decoders: BlockDecoders, capacityBytes: number): number {
   const header = readHeader(bytes);
   const { checksumAt, maxBlockBytes } = header;
-  if (!hasOnlyIndependentBlocks(header)) return NOT_DECODED;
+  if (!hasPlainBlocks(header)) return NOT_DECODED;
   if (bytes[checksumAt] !== headerChecksum(bytes.subarray(4, checksumAt))) return NOT_DECODED;
   let to = 0;
+  let endMarkAt = checksumAt + 1;
   for (const { start, end, compressed } of blocksIn(bytes, header)) {
     const limit = Math.min(capacityBytes, to + maxBlockBytes);
     const blockAt = to;
@@ -115,15 +120,18 @@ export function decodeLz4Frame(bytes: Buffer, decoders: BlockDecoders, capacityB
     else to = end - start > limit - to ? NOT_DECODED : to + bytes.copy(decoders.output, to, start, end);
     // Readers stop at a block without output, so the general path decides about such a frame.
     if (to === NOT_DECODED || to === blockAt) return NOT_DECODED;
+    endMarkAt = end;
   }
-  return to;
+  const end = frameEnd(header, endMarkAt);
+  if (end > bytes.length) return NOT_DECODED;
+  if ((header.flags & CONTENT_SIZE) !== 0 && bytes.readBigUInt64LE(6) !== BigInt(to)) return NOT_DECODED;
+  if ((header.flags & CONTENT_CHECKSUM) === 0) return to;
+  return bytes.readUInt32LE(end - 4) === xxh32(decoders.output.subarray(0, to)) ? to : NOT_DECODED;
 }
 
-/** Whether the blocks are independent, and there is no checksum or content size to verify. */
-function hasOnlyIndependentBlocks({ flags }: FrameHeader): boolean {
-  return (
-    (flags & (BLOCK_CHECKSUM | CONTENT_CHECKSUM | CONTENT_SIZE | INDEPENDENT_BLOCKS)) === INDEPENDENT_BLOCKS
-  );
+/** Whether the blocks are independent and have no checksums. */
+function hasPlainBlocks({ flags }: FrameHeader): boolean {
+  return (flags & (INDEPENDENT_BLOCKS | BLOCK_CHECKSUM)) === INDEPENDENT_BLOCKS;
 }
 
 /**
@@ -132,9 +140,31 @@ function hasOnlyIndependentBlocks({ flags }: FrameHeader): boolean {
  */
 export function isStoredLz4(bytes: Buffer): boolean {
   const header = readHeader(bytes);
-  if (!hasOnlyIndependentBlocks(header)) return false;
+  if (!hasPlainBlocks(header) || (header.flags & (CONTENT_CHECKSUM | CONTENT_SIZE)) !== 0) return false;
   for (const { compressed } of blocksIn(bytes, header)) if (compressed) return false;
   return true;
+}
+
+/**
+ * Whether Java's decoder is certain to read a frame that ours has read. It refuses linked blocks, stops at an empty
+ * block, and verifies block checksums. Each compressed block is a step.
+ */
+export function* checkLz4ForJava(bytes: Buffer): Steps<boolean> {
+  const header = readHeader(bytes);
+  if (!hasPlainBlocks(header)) return false;
+  let endMarkAt = 0;
+  for (const { start, end, compressed } of blocksIn(bytes, header)) {
+    if (start === end) return false;
+    endMarkAt = end;
+    if (!compressed) continue;
+    if (!hasValidLz4Ending(bytes.subarray(start, end), header.maxBlockBytes)) return false;
+    yield 1 + (end - start) / CHECKED_BYTES_PER_US;
+  }
+  return frameEnd(header, endMarkAt) <= bytes.length;
+}
+
+function frameEnd({ flags }: FrameHeader, endMarkAt: number): number {
+  return endMarkAt + 4 + ((flags & CONTENT_CHECKSUM) === 0 ? 0 : 4);
 }
 
 /** Iterates the blocks without decompressing them. */
@@ -183,7 +213,7 @@ function checkBlocks(bytes: Buffer, header: FrameHeader, limitBytes: number): nu
     if (bound > limitBytes) throw new DecompressionLimitError(limitBytes);
     at = next;
   }
-  const end = at + 4 + ((header.flags & CONTENT_CHECKSUM) === 0 ? 0 : 4);
+  const end = frameEnd(header, at);
   if (end > bytes.length) throw new DecompressionError('LZ4 frame ends without its content checksum');
   return end;
 }
@@ -215,19 +245,7 @@ function* blocksIn(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
   }
 }
 
-/** The second byte of the XXH32 of a frame descriptor, which is always shorter than 16 bytes. */
+/** The second byte of the XXH32 of a frame descriptor. */
 function headerChecksum(bytes: Buffer): number {
-  let hash = (0x1656_67b1 + bytes.length) | 0;
-  let at = 0;
-  for (; at + 4 <= bytes.length; at += 4) {
-    hash = (hash + Math.imul(bytes.readInt32LE(at), 0xc2b2_ae3d)) | 0;
-    hash = Math.imul((hash << 17) | (hash >>> 15), 0x27d4_eb2f);
-  }
-  for (; at < bytes.length; at++) {
-    hash = (hash + Math.imul(bytes.readUInt8(at), 0x1656_67b1)) | 0;
-    hash = Math.imul((hash << 11) | (hash >>> 21), 0x9e37_79b1);
-  }
-  hash = Math.imul(hash ^ (hash >>> 15), 0x85eb_ca77);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae3d);
-  return ((hash ^ (hash >>> 16)) >>> 8) & 0xff;
+  return (xxh32(bytes) >>> 8) & 0xff;
 }

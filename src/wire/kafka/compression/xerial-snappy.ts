@@ -71,6 +71,17 @@ export function* snappyBlocks(bytes: Buffer): Generator<Buffer, void> {
   }
 }
 
+/**
+ * Whether Java's decoder is certain to read bytes that ours has read. It refuses a version below 1, and recurses at
+ * each further header.
+ */
+export function isSnappyForJava(bytes: Buffer): boolean {
+  if (!isHeaderAt(bytes, 0)) return true;
+  for (let at = HEADER.length; at < bytes.length; at += 4 + bytes.readUInt32BE(at))
+    if (isHeaderAt(bytes, at)) return false;
+  return bytes.readInt32BE(MAGIC_BYTES) >= 1;
+}
+
 function isHeaderAt(bytes: Buffer, at: number): boolean {
   if (bytes.length - at < HEADER.length) return false;
   for (let index = 0; index < MAGIC_BYTES; index++) if (bytes[at + index] !== HEADER[index]) return false;

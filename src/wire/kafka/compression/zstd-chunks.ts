@@ -4,14 +4,12 @@ import {
   BlockType,
   type FrameMeasure,
   MAX_BLOCK_BYTES,
+  MAX_WINDOW_BYTES,
   measureFrame,
   readBlockHeader,
 } from './zstd-frame.ts';
 import { ZstdLiterals } from './zstd-literals.ts';
 import { countSequences, RecentOffsets, SequenceReader } from './zstd-sequences.ts';
-
-/** Maximum window size, as in the decoders of Java clients. This much output is retained. */
-const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 /**
  * Decompresses zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly library

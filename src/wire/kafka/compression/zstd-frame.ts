@@ -6,6 +6,8 @@ const SIZE_IN_FOUR_BYTES = 0x80;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4];
 /** Maximum block size, compressed or not. */
 export const MAX_BLOCK_BYTES = 128 * 1024;
+/** Maximum window size, as in the decoders of Java clients. */
+export const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 /** The block types in the three-byte block header. */
 export const BlockType = { raw: 0, repeated: 1, compressed: 2 } as const;
@@ -21,6 +23,8 @@ export interface FrameMeasure {
   /** Upper bound of the frame's decompressed size, from its block headers. */
   boundBytes: number;
   blockCount: number;
+  /** The largest size in its block headers. */
+  largestBlockBytes: number;
   /** The content size declared in the header, if any. */
   contentBytes?: number | undefined;
 }
@@ -43,7 +47,15 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
     const size = bytes.readUInt32LE(start + 4);
     need(bytes, start + 8, size);
     const end = start + 8 + size;
-    return { end, skippable: true, blocksAt: end, windowBytes: 0, boundBytes: 0, blockCount: 0 };
+    return {
+      end,
+      skippable: true,
+      blocksAt: end,
+      windowBytes: 0,
+      boundBytes: 0,
+      blockCount: 0,
+      largestBlockBytes: 0,
+    };
   }
   if (magic !== FRAME_MAGIC) throw new DecompressionError('not a zstd frame');
   const descriptor = bytes.readUInt8(start + 4);
@@ -59,8 +71,17 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   const blocks = measureBlocks(bytes, at);
   const end = blocks.end + ((descriptor & 0x04) === 0 ? 0 : 4);
   need(bytes, blocks.end, end - blocks.end);
-  const { boundBytes, blockCount } = blocks;
-  return { end, skippable: false, blocksAt: at, windowBytes, boundBytes, blockCount, contentBytes };
+  const { boundBytes, blockCount, largestBlockBytes } = blocks;
+  return {
+    end,
+    skippable: false,
+    blocksAt: at,
+    windowBytes,
+    boundBytes,
+    blockCount,
+    largestBlockBytes,
+    contentBytes,
+  };
 }
 
 /** Decodes the window descriptor: an exponent and a mantissa in eighths. */
@@ -68,13 +89,18 @@ function windowSize(descriptor: number): number {
   return ((1 << (descriptor >> 3)) >>> 0) * 128 * (8 + (descriptor & 7));
 }
 
-function measureBlocks(bytes: Buffer, at: number): { end: number; boundBytes: number; blockCount: number } {
+function measureBlocks(
+  bytes: Buffer,
+  at: number,
+): Pick<FrameMeasure, 'end' | 'boundBytes' | 'blockCount' | 'largestBlockBytes'> {
   let boundBytes = 0;
+  let largestBlockBytes = 0;
   for (let blockCount = 1; ; blockCount++) {
     const block = readBlockHeader(bytes, at);
     boundBytes += block.type === BlockType.compressed ? MAX_BLOCK_BYTES : block.size;
+    largestBlockBytes = Math.max(largestBlockBytes, block.size);
     at = block.end;
-    if (block.isLast) return { end: at, boundBytes, blockCount };
+    if (block.isLast) return { end: at, boundBytes, blockCount, largestBlockBytes };
   }
 }
 

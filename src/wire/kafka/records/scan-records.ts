@@ -4,6 +4,7 @@ import { isStoredLz4 } from '../compression/lz4-frame.ts';
 import { BATCH_OVERHEAD, type CompressionName, type RecordBatch } from './batch.ts';
 import { decompress, decompressInChunks, hasManyBlocks } from './compression.ts';
 import { decompressBorrowed } from './decompress-borrowed.ts';
+import { isJavaReadable, isJavaReadableInSteps } from './java-readable.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';
 import { rawBody } from './records.ts';
@@ -24,6 +25,8 @@ const CHUNK_US = 20;
 
 export interface RecordVisitor {
   visit(record: ScannedRecord): void;
+  /** Called if Java's consumer may be unable to decompress the batch. */
+  onUnreadableByJava?(): void;
 }
 
 /**
@@ -47,7 +50,9 @@ export function scanRecords(
   const isStored = isSmall && codec === 'lz4' && isStoredLz4(raw);
   const small = isSmall && !isStored ? bodyWithin(codec, raw, limitBytes) : undefined;
   if (small === undefined) return scanInChunks(batch, limitBytes, visitor, isStored);
-  return scanBody(small, 0, count, visitor) + (batch.isCompressed ? small.length / BYTES_AT_ONCE_PER_US : 0);
+  const tookUs = scanBody(small, 0, count, visitor);
+  if (visitor.onUnreadableByJava && !isJavaReadable(codec, raw, small)) visitor.onUnreadableByJava();
+  return tookUs + (batch.isCompressed ? small.length / BYTES_AT_ONCE_PER_US : 0);
 }
 
 function scanBody(body: Buffer, start: number, count: number, visitor: RecordVisitor): number {
@@ -64,12 +69,17 @@ function* scanInChunks(
 ): Steps<number> {
   const count = batch.count ?? 0;
   const walk = new RecordWalk(count);
-  for (const chunk of decompressInChunks(batch.compression, rawBody(batch), batch.magic, limitBytes)) {
+  const raw = rawBody(batch);
+  let bodyBytes = 0;
+  for (const chunk of decompressInChunks(batch.compression, raw, batch.magic, limitBytes)) {
+    bodyBytes += chunk.length;
     walk.give(chunk);
     while (walk.next()) visitor.visit(walk);
     if (!isStored) yield CHUNK_US + chunk.length / BYTES_PER_US;
   }
   walk.finish();
+  if (visitor.onUnreadableByJava && !(yield* isJavaReadableInSteps(batch.compression, raw, bodyBytes)))
+    visitor.onUnreadableByJava();
   return isStored ? count / RECORDS_PER_US : 0;
 }
 

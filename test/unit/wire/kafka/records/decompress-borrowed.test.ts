@@ -101,8 +101,8 @@ for (const codec of CODECS) {
 }
 
 test('lz4: an independent block may not refer to the block before it', () => {
-  // A match of four bytes, six back, and then one literal.
-  const second = Buffer.of(5, 0, 0, 0, 0x00, 6, 0, 0x10, 0x21);
+  // A match of four bytes, six back, and then five literals.
+  const second = Buffer.of(9, 0, 0, 0, 0x00, 6, 0, 0x50, 1, 2, 3, 4, 5);
   const frame = Buffer.concat([
     lz4FrameHeader(false),
     lz4Block(records.subarray(0, 500)),
@@ -121,12 +121,10 @@ test('lz4: a frame with a block without output is left to the addon', () => {
     );
 });
 
-test('lz4: a frame with checksums is left to the addon, which verifies them', () => {
-  for (const options of [{ contentChecksum: true }, { blockChecksums: true }]) {
-    const frame = lz4Addon.get()?.compressFrameSync(records.subarray(0, 500), options);
-    assert.ok(frame !== undefined);
-    assert.equal(borrowed('lz4', frame), undefined);
-  }
+test('lz4: a frame with block checksums is left to the addon, which verifies them', () => {
+  const frame = lz4Addon.get()?.compressFrameSync(records.subarray(0, 500), { blockChecksums: true });
+  assert.ok(frame !== undefined);
+  assert.equal(borrowed('lz4', frame), undefined);
 });
 
 test('snappy: a block without framing is read, and a block may not refer to the block before it', () => {
@@ -150,4 +148,17 @@ test('zstd: node:zlib does not keep a window above 8 MiB', { skip: !zlibHasZstd 
     Buffer.of(0x28, 0xb5, 0x2f, 0xfd, 0, (windowLog - 10) << 3, 9, 0, 0, 0x21);
   assert.equal(String(borrowed('zstd', frame(23))), '!');
   assert.equal(borrowed('zstd', frame(24)), undefined);
+});
+
+test('lz4: the content size and checksum are verified in shared memory', () => {
+  // From liblz4.
+  const frame = Buffer.from(
+    '04224d186c403700000000000000de0f0000005f766965772005001a50766965772000000000943d1a81',
+    'hex',
+  );
+  assert.equal(decompressBorrowed('lz4', frame, LIMIT)?.toString(), 'view '.repeat(11));
+  assert.equal(decompressBorrowed('lz4', frame.subarray(0, -1), LIMIT), undefined);
+  assert.equal(decompressBorrowed('lz4', Buffer.from(frame).fill(0, frame.length - 4), LIMIT), undefined);
+  const otherSize = Buffer.concat([Buffer.from('04224d186c403c0000000000000038', 'hex'), frame.subarray(15)]);
+  assert.equal(decompressBorrowed('lz4', otherSize, LIMIT), undefined);
 });

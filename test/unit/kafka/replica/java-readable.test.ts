@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { inSteps } from '../../../../src/base/steps.ts';
+import { summarizeBatches, summaryAt } from '../../../../src/kafka/replica/batch-summaries.ts';
+import { type ValidationOptions, validateRecords } from '../../../../src/kafka/replica/validate-records.ts';
+import { BATCH_OVERHEAD, BatchField } from '../../../../src/wire/kafka/records/batch.ts';
+import { compress } from '../../../../src/wire/kafka/records/compression.ts';
+import { readAll } from '../../../../src/wire/kafka/records/records.ts';
+import { atOnce } from '../../../support/at-once.ts';
+import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
+import { framedBatch, KEPT_FRAMES, REBUILT_FRAMES } from '../../../support/kafka/unusual-frames.ts';
+
+function validated(records: Buffer, changes: Partial<ValidationOptions> = {}): Buffer {
+  const options: ValidationOptions = {
+    settings: TOPIC_SETTINGS,
+    maxMessageBytes: 1_000_000,
+    compact: false,
+    magic: 2,
+    nextOffset: 0,
+    nowMs: 1000,
+    uncompressedLimitBytes: 100_000_000,
+    ...changes,
+  };
+  return atOnce(inSteps(() => validateRecords(records, options))).records;
+}
+
+/** The codec, offsets, timestamps, producer and record count. */
+const headerOf = (batch: Buffer): Buffer => batch.subarray(BatchField.attributes, BATCH_OVERHEAD);
+
+describe("validation for Java's consumer", () => {
+  for (const [codec, feature, valueBytes, encode] of REBUILT_FRAMES) {
+    it(`rebuilds ${codec} with ${feature}`, () => {
+      const sent = framedBatch(codec, valueBytes, encode);
+      const stored = validated(sent, { summary: summaryAt(summarizeBatches(sent), 0) });
+      assert.ok(!stored.equals(sent));
+      assert.deepEqual(headerOf(stored), headerOf(sent));
+      assert.deepEqual(
+        [...readAll(stored)].map(({ value }) => value),
+        [Buffer.alloc(valueBytes)],
+      );
+      assert.ok(validated(stored) === stored);
+    });
+  }
+
+  for (const [codec, feature, valueBytes, encode] of KEPT_FRAMES) {
+    it(`keeps ${codec} with ${feature}`, () => {
+      const sent = framedBatch(codec, valueBytes, encode);
+      assert.ok(validated(sent) === sent);
+    });
+  }
+
+  it('lets a rebuilt batch grow to twice max.message.bytes, and no further', () => {
+    const padded = (size: number): Buffer =>
+      framedBatch('gzip', size, (body) => [compress('gzip', body, 2), '00']);
+    const sent = padded(50);
+    const limits = {
+      maxMessageBytes: sent.length + 10,
+      settings: { ...TOPIC_SETTINGS, compressionLevel: 0 },
+    };
+    assert.ok(validated(sent, limits).length > limits.maxMessageBytes);
+    assert.throws(() => validated(padded(200), limits), {
+      error: 'MESSAGE_TOO_LARGE',
+      message: /after conversion/,
+    });
+  });
+});
