@@ -194,8 +194,10 @@ export class LogFlusher {
     const counts = segments.map((segment) => segment.fileCount);
     if (!this.directoryIsDurable) await syncDirectoryAsync(this.context.env.disk, log.logDir);
     await this.syncNames();
+    // After a rename meanwhile, the parent needs a sync too.
+    if (log.directory !== directory) return this.syncDirectories(segments);
     for (const [index, segment] of segments.entries()) segment.namesSynced(counts[index]);
-    if (log.directory === directory) this.directoryIsDurable = true;
+    this.directoryIsDurable = true;
     if (log.truncations === truncations) this.hasUnsyncedRemovals = false;
   }
 
