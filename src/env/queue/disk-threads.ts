@@ -3,7 +3,7 @@ import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 /**
  * The threads that make the disk calls of one directory. An fsync can take seconds on a healthy disk, so fsyncs leave one thread
  * to the calls that need only the page cache, such as appends. Calls start in the order in which they were made, so work that no
- * client awaits must make one fsync at a time.
+ * client awaits must not queue many fsyncs.
  */
 export class DiskThreads extends ConcurrencyLimiter {
   /** An fsync acquires one of these slots before it acquires a thread. */

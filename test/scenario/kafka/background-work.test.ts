@@ -290,3 +290,20 @@ for (const [growth, [small, large]] of Object.entries(GROWTH)) {
     }
   });
 }
+
+it('compaction keeps up with rolls that need more than one fsync at a time', async () => {
+  const size = { partitions: 7, segments: 60 };
+  const bed = new Bed(size);
+  const run = async (cluster: ClusterSimulation): Promise<void> => {
+    Object.assign(cluster.host(2).disk.faults, { threads: 4, extraSyncMs: () => 5 * SYNC_MS });
+    await cluster.startBroker(2);
+    await bed.createHistory(2);
+    await bed.configure('cleanup.policy', 'compact');
+    await bed.configure('min.cleanable.dirty.ratio', '0.01');
+    for (let index = 0; index < size.segments; index++)
+      await Promise.all([bed.importHistory(2, index, index + 1), cluster.sim.advance(1000)]);
+    const counts = bed.logs.map((log) => log.cleanable.segments.count);
+    assert.ok(Math.max(...counts) < size.segments / 3, `the logs have ${counts} segments`);
+  };
+  await bed.cluster.run(1, run, { withinMs: 600_000 });
+});

@@ -103,7 +103,7 @@ export class CleanableLog {
 
   /** Flushes the segments before a base offset. Ends early only if the log is closed or `isWanted` returns false. */
   flush(upTo: number, isWanted: () => boolean): Promise<void> {
-    return this.local.flusher.flushFullSegments(upTo, isWanted);
+    return this.local.flusher.flushForCleaning(upTo, isWanted);
   }
 
   syncCleaned(segment: LogSegment): Promise<void> {

@@ -26,8 +26,8 @@ export interface FlushedLog {
  * Makes a log durable one segment at a time, oldest first, and moves the recovery point after each. The number of fsyncs
  * is therefore linear in the number of segments, and the number in flight does not depend on it.
  *
- * A flush that a client awaits syncs a segment's files together. A background flush takes turns with the other
- * background work of its log directory, and makes one fsync at a time. Both may run at once, and share their fsyncs.
+ * A flush that a client or the cleaner awaits syncs a segment's files together. A background flush takes turns with the
+ * other background work of its log directory, and makes one fsync at a time. Both may run at once, and share their fsyncs.
  */
 export class LogFlusher {
   private readonly context: LogContext;
@@ -124,12 +124,9 @@ export class LogFlusher {
     return flush();
   }
 
-  /**
-   * Flushes the full segments that start before an offset, in the background. Ends early if the log is closed or `isWanted`
-   * returns false.
-   */
-  async flushFullSegments(offset: number, isWanted: () => boolean = () => true): Promise<void> {
-    const isDue = (): boolean => !this.isStopped && isWanted() && this.hasFullSegmentBefore(offset);
+  /** Flushes the full segments that start before an offset, in the background. Ends early if the log is closed. */
+  async flushFullSegments(offset: number): Promise<void> {
+    const isDue = (): boolean => !this.isStopped && this.hasFullSegmentBefore(offset);
     while (isDue()) {
       await this.context.backgroundSyncs(this.log.logDir).run(async () => {
         if (isDue()) await this.log.whileOpen(() => this.flushSegment(oneByOne));
@@ -137,9 +134,18 @@ export class LogFlusher {
     }
   }
 
-  /** Syncs a segment that is not in the log yet, in the background. */
-  syncAside(segment: LogSegment): Promise<void> {
-    return this.context.backgroundSyncs(this.log.logDir).run(() => oneByOne(segment.syncs));
+  /**
+   * Like {@link LogFlusher.flushFullSegments}, but does not wait for the background work, which can fall behind the rolls.
+   * Also ends early if `isWanted` returns false.
+   */
+  async flushForCleaning(offset: number, isWanted: () => boolean): Promise<void> {
+    while (!this.isStopped && isWanted() && this.hasFullSegmentBefore(offset))
+      await this.log.whileOpen(() => this.flushSegment(together));
+  }
+
+  /** Syncs a cleaned segment, which is not in the log yet. */
+  async syncAside(segment: LogSegment): Promise<void> {
+    await together(segment.syncs);
   }
 
   private get oldestUnsynced(): LogSegment {
