@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Net } from '../../../src/env/net.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
+import { recordingEnv } from '../../support/kafka/log-bed.ts';
 import { IncrementalAlterConfigs, Metadata } from '../../support/kafka/pairs.ts';
 import { RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
 import { startCluster } from '../../support/kafka/real-broker.ts';
@@ -85,6 +86,22 @@ test('listeners come, change what they advertise, and go, while the broker runs'
     ),
   );
   assert.equal(await toldAt(env.net, port), 'broker.example.org:9099');
+});
+
+test('a listener whose port is changed at run time advertises its open port, and warns', async () => {
+  const { log, logged } = recordingEnv();
+  const env = { ...memoryEnv(), log };
+  await using cluster = await startCluster(env);
+  const port = cluster.broker.listeners[0]?.port ?? 0;
+  await alter(env.net, port, {
+    listeners: 'PLAINTEXT://127.0.0.1:9099',
+    'advertised.listeners': 'PLAINTEXT://localhost:9099',
+  });
+  await eventually(`localhost:${port}`, () => toldAt(env.net, port));
+  assert.deepEqual(
+    logged.warn.filter((line) => line.startsWith('listener')),
+    [`listener PLAINTEXT stays on 127.0.0.1:${port}: restart the broker to move it to 127.0.0.1:9099`],
+  );
 });
 
 test('connection limits change at run time', async () => {

@@ -3,6 +3,7 @@ import { addressOf } from '../../../base/address.ts';
 import type { Env } from '../../../env/env.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { connectionLimits } from '../../config/connection-limits.ts';
+import type { Endpoint } from '../../config/listeners.ts';
 import type { BoundListener, SocketServer } from '../../network/socket-server.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
@@ -74,6 +75,7 @@ export class BrokerRegistrar {
     try {
       if (!isDeepStrictEqual(now.endpoints, then.endpoints)) {
         this.listeners = await sockets.setListeners(now.endpoints);
+        this.warnOfChangedAddresses(now.endpoints);
       }
       if (isDeepStrictEqual(now, then)) return;
       await checkAdvertisedAddresses(env, brokers, this.registration(), 0);
@@ -102,17 +104,38 @@ export class BrokerRegistrar {
     if (isAskedFor) this.ownName = (await net.canonicalHostname?.()) ?? net.hostname();
   }
 
+  /** An open listener keeps its address, so that its connections survive. */
+  private warnOfChangedAddresses(endpoints: readonly Endpoint[]): void {
+    for (const endpoint of endpoints) {
+      const bound = this.listeners.find(({ listenerName }) => listenerName === endpoint.listenerName);
+      if (bound === undefined) continue;
+      if (endpoint.host === bound.host && (endpoint.port === 0 || endpoint.port === bound.port)) continue;
+      this.deps.env.log.warn(
+        `listener ${bound.listenerName} stays on ${addressOf(bound)}: restart the broker to move it to ${addressOf(endpoint)}`,
+      );
+    }
+  }
+
+  /**
+   * Port 0 and the port in `listeners` stand for the bound port, which differs after a dynamic change. Any other port
+   * belongs to a proxy or a port mapping.
+   */
+  private portToAdvertise(name: string, port: number): number {
+    const portIn = (endpoints: readonly Endpoint[]): number | undefined =>
+      endpoints.find(({ listenerName }) => listenerName === name)?.port;
+    const isOwn = port === 0 || port === portIn(this.deps.config().resolvedListeners.endpoints);
+    return isOwn ? (portIn(this.listeners) ?? port) : port;
+  }
+
   private registration(): BrokerRegistration {
     const { resolvedListeners, brokerRack } = this.deps.config();
-    const ports = new Map(this.listeners.map(({ listenerName, port }) => [listenerName, port]));
     return {
       brokerId: this.deps.brokerId,
       endpoints: resolvedListeners.advertised.map(({ listenerName, securityProtocol, host, port }) => ({
         listenerName,
         securityProtocol,
         host: host === '' ? this.ownName : host,
-        // Port 0 is known only once it is bound.
-        port: port === 0 ? (ports.get(listenerName) ?? 0) : port,
+        port: this.portToAdvertise(listenerName, port),
       })),
       rack: brokerRack,
       jmxPort: -1,
