@@ -23,6 +23,7 @@ import { type Broker, type BrokerOptions, startBroker } from '../../kafka/server
 import { encodingWarnings } from '../../storage/properties.ts';
 import { javaAgentWarnings, javaProperties } from '../common/java-flags.ts';
 import { startPauseMonitor } from './pause-monitor.ts';
+import { warnOfTemporaryData } from './temporary-data.ts';
 
 /**
  * Runs a broker from a server.properties in this process, until it is stopped or fails. `initial` applies to a KRaft
@@ -67,6 +68,7 @@ export async function serveBroker(
   const { broker, close } = await start();
   closeOnSignal(close, (error) => env.log.error('the broker could not be closed cleanly', { error }));
   startPauseMonitor(env);
+  warnOfTemporaryData(env, 'log.dirs', config.logDirectories);
   console.log(`Kafka      ${broker.bootstrapServers}`);
   if (broker.metricsUrl !== undefined) console.log(`Metrics    ${broker.metricsUrl}`);
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);

@@ -7,6 +7,7 @@ import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
 import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
 import { javaAgentWarnings } from '../common/java-flags.ts';
 import { startPauseMonitor } from './pause-monitor.ts';
+import { warnOfTemporaryData } from './temporary-data.ts';
 
 /** Apache's exit codes for an invalid invocation, an unusable data directory and an election port in use. */
 export const ZOOKEEPER_EXIT_CODES = { ZooKeeperConfigError: 2, PersistenceError: 3, ElectionPortError: 14 };
@@ -38,6 +39,7 @@ export async function serveZooKeeper(
     process.exit(1);
   });
   startPauseMonitor(env);
+  warnOfTemporaryData(env, 'dataDir', [options.dataDir]);
   console.log(`ZooKeeper  ${server.address}`);
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
   announceReady();
