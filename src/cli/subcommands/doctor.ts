@@ -21,6 +21,7 @@ import { checkPartitions } from '../doctor/partitions.ts';
 import { checkPlatform } from '../doctor/platform.ts';
 import { checkQuorum, queryServers } from '../doctor/quorum.ts';
 import { checkSecurity } from '../doctor/security.ts';
+import { checkTimestamps } from '../doctor/timestamps.ts';
 import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from '../doctor/zookeeper-view.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
 import { type ConnectionFlags, clientProperties, printConfigNotes } from './connection.ts';
@@ -102,6 +103,7 @@ async function examineKafka(
         ...(await checkPartitions(admin, brokerIds)),
         ...(await checkInternalTopics(admin, brokerIds)),
         ...(areReachable ? await checkDeletions(admin) : []),
+        ...(areReachable ? await checkTimestamps(admin, env.clock.nowMs()) : []),
         ...(areReachable ? await checkGroups(admin) : []),
         ...(areReachable ? await checkMigration(admin, brokerIds) : []),
       ];

@@ -3,6 +3,8 @@ import type { LogSegment } from '../segment/segment.ts';
 
 /** Maximum number of segments deleted in one turn. Each costs several renames. */
 const MAX_SEGMENTS_PER_TURN = 50;
+/** More than any difference between time zones. */
+const DAY_MS = 24 * 3_600_000;
 
 export interface RetentionInput {
   readonly segments: readonly LogSegment[];
@@ -47,6 +49,22 @@ export function deletableSegments(input: RetentionInput, rule: RetentionRule['ap
     deletable.push(segment);
   }
   return deletable;
+}
+
+/** Returns a warning if a timestamp in a log's oldest segment, such as one in microseconds, stops retention by time. */
+export function futureTimestampWarning(
+  oldest: LogSegment,
+  config: LogConfig,
+  nowMs: number,
+): string | undefined {
+  if (!config.delete || config.retentionMs < 0) return undefined;
+  const { timestamp } = oldest.largestTimestampAndOffset;
+  if (timestamp < nowMs + DAY_MS) return undefined;
+  return (
+    `retention.ms cannot delete segment ${oldest.baseOffset} or any later one, because its timestamp ${timestamp} is in ` +
+    'the future. Make producers send milliseconds, and set message.timestamp.after.max.ms to refuse such records. ' +
+    'To free the space, set retention.bytes or run streamkeeper topic trim'
+  );
 }
 
 /** Everything in the segment is below the log start. */

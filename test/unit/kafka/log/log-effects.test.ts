@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { offsetFileName } from '../../../../src/kafka/log/common/file-names.ts';
-import { maxSegmentMs } from '../../../../src/kafka/log/common/log-config.ts';
+import { type LogConfig, maxSegmentMs } from '../../../../src/kafka/log/common/log-config.ts';
 import { HotTail, HotTailBudget } from '../../../../src/kafka/log/local/hot-tail.ts';
 import { InMemoryProducerSnapshots } from '../../../../src/kafka/log/producer/in-memory-producer-snapshots.ts';
 import { ProducerStateEntry } from '../../../../src/kafka/log/producer/producer-state-entry.ts';
@@ -241,4 +241,25 @@ it('a hot tail keeps exactly its newest chunks, and no trace of thousands of old
     assert.equal(tail.startOffset, Math.max(0, offset - 2));
   }
   assert.ok(budget['queue'].length < 1100 && tail['chunks'].length < 100);
+});
+
+describe('a timestamp in the future', () => {
+  const DAY_MS = 24 * 3_600_000;
+  itEach(
+    async ({ aheadMs, ...config }: Partial<LogConfig> & { aheadMs: number }) => {
+      const { env, log } = await logBed([], config);
+      log.appendAsLeader(testBatch({ timestamp: env.clock.nowMs() + aheadMs }), 0);
+      log.updateHighWatermark(1);
+      log.deleteOldSegments();
+      log.deleteOldSegments();
+      return env.logged.warn.filter((line) => line.includes('t-0: retention.ms cannot delete segment 0'))
+        .length;
+    },
+    [
+      ['is reported once if it stops retention', { aheadMs: DAY_MS }, 1],
+      ['is not reported if it is less than a day ahead', { aheadMs: DAY_MS - 1 }, 0],
+      ['is not reported without retention by time', { aheadMs: DAY_MS, retentionMs: -1 }, 0],
+      ['is not reported in a log that is only compacted', { aheadMs: DAY_MS, delete: false }, 0],
+    ],
+  );
 });
