@@ -1,10 +1,10 @@
 // Writes what the schema registry, Connect, streams and `migrate` of a release store, from release 3 on.
 //
-//   node tools/golden/make-release-services.mjs CHECKOUT DIR
+//   node tools/golden/make-release-services.mjs CHECKOUT DIR [ARCHIVE...]
 //
 // CHECKOUT has that release, built, and PostgreSQL is installed. DIR gets `services-clean`, `services-killed` and
 // `migration`, and from release 5 on `key-encodings` and `replica`, each as `.tar.gz` with the files and `.json.gz`
-// with the expected contents.
+// with the expected contents. If archives are named, it gets only those.
 import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -35,7 +35,7 @@ const ZOOKEEPER = { port: 0, config: { preAllocSize: '64' } };
 const MIGRATION_ROOT = '/tmp/streamkeeper-migration';
 
 const checkout = resolve(process.argv[2]);
-const [target, part] = process.argv.slice(3);
+const [target, ...names] = process.argv.slice(3);
 const load = (path) => import(pathToFileURL(join(checkout, path)).href);
 const entry = (name) => load(`dist/bundle/${name}.js`);
 
@@ -80,7 +80,9 @@ const PARTS = {
   ...(!/^0\.[1-4]\./.test(version) && {
     'key-encodings': () => withServers((servers) => fillKeyEncodings(entry, servers)),
     replica: () =>
-      withServers((servers) => withPostgres((postgres) => fillReplica(entry, servers, postgres))),
+      withServers((servers) =>
+        withPostgres((postgres) => fillReplica(entry, servers, postgres, version !== '0.5.0')),
+      ),
   }),
 };
 
@@ -116,10 +118,13 @@ async function makeMigrations() {
   archive('migration', MIGRATION_ROOT, { root: MIGRATION_ROOT });
 }
 
-if (part === undefined) {
+if (process.send === undefined) {
+  const known = [...Object.keys(PARTS), 'migration'];
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new Error(`unknown archive ${unknown}: choose from ${known.join(', ')}`);
   mkdirSync(target, { recursive: true });
-  for (const name of Object.keys(PARTS)) await makePart(name);
-  await makeMigrations();
+  for (const name of names.length > 0 ? names : known)
+    await (name === 'migration' ? makeMigrations() : makePart(name));
 } else {
-  process.send(await PARTS[part](), () => process.kill(process.pid, 'SIGKILL'));
+  process.send(await PARTS[names[0]](), () => process.kill(process.pid, 'SIGKILL'));
 }

@@ -1,16 +1,18 @@
-// Records the runnable pages, the examples and the sample configuration of a release. The checkout needs no build.
+// Records the runnable pages, the examples and the sample configuration of a release, from its commit.
 //
-//   node dist/tools/golden/release-examples.js CHECKOUT DIR
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+//   node dist/tools/golden/release-examples.js RELEASE DIR
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import { needsServers } from '../../test/support/docs/describe-pages.ts';
 import { type Example, writeRecordedExamples } from '../../test/support/docs/recorded-examples.ts';
 import { readPages } from '../../test/support/docs/run-page.ts';
+import { extractRelease, RELEASES } from '../peers/earlier-release.ts';
+import { Toolbox } from '../peers/toolbox.ts';
+import { Workspace } from '../workspace.ts';
 
 const PAGE_LISTS = 'test/support/docs/describe-pages.ts';
 /** The examples, and the sample configurations with which pages start servers. */
-const FILES = ['examples', 'config/*.properties', 'config/*.cfg'];
+const FILES = /^examples\/|^config\/.*\.(properties|cfg)$/;
 
 /** A list of pages in the release's own documentation test, which does not export it. */
 function listedPages(checkout: string, name: string): string[] {
@@ -28,19 +30,28 @@ function userPages(checkout: string): Example[] {
     .map(([name, blocks]) => ({ name, needsServers: needsServers(name, blocks, withOwnServers), blocks }));
 }
 
-function committedFiles(checkout: string): Record<string, string> {
-  const listing = execFileSync('git', ['ls-files', '--', ...FILES], { cwd: checkout, encoding: 'utf8' });
-  const paths = listing.split('\n').filter((path) => path !== '');
+function exampleFiles(checkout: string): Record<string, string> {
+  const paths = readdirSync(checkout, { recursive: true, encoding: 'utf8' })
+    .map((path) => path.replaceAll(sep, '/'))
+    .filter((path) => FILES.test(path) && statSync(join(checkout, path)).isFile())
+    .sort();
   return Object.fromEntries(paths.map((path) => [path, readFileSync(join(checkout, path), 'utf8')]));
 }
 
-const [checkout, directory] = process.argv.slice(2);
-if (checkout === undefined || directory === undefined) {
-  console.error('usage: node dist/tools/golden/release-examples.js CHECKOUT DIR');
+const [number, directory] = process.argv.slice(2);
+const release = RELEASES.find((known) => `${known}` === number);
+if (release === undefined || directory === undefined) {
+  console.error(`usage: node dist/tools/golden/release-examples.js ${RELEASES.join('|')} DIR`);
   process.exit(2);
 }
-const pages = userPages(checkout);
-const files = committedFiles(checkout);
-mkdirSync(directory, { recursive: true });
-writeRecordedExamples(directory, { pages, files });
-console.log(`recorded ${pages.length} pages and ${Object.keys(files).length} files`);
+const workspace = new Workspace('release-examples');
+try {
+  await extractRelease(new Toolbox(), release, workspace.path);
+  const pages = userPages(workspace.path);
+  const files = exampleFiles(workspace.path);
+  mkdirSync(directory, { recursive: true });
+  writeRecordedExamples(directory, { pages, files });
+  console.log(`recorded ${pages.length} pages and ${Object.keys(files).length} files`);
+} finally {
+  workspace.remove();
+}

@@ -115,3 +115,23 @@ export function unpackExamples(releases: string, workspace: Workspace): Example[
     numbers.flatMap((release) => unpackRelease(join(releases, release), workspace.dir(`release-${release}`))),
   );
 }
+
+/** The TypeScript blocks of an example, without their positions. */
+function codeOf({ blocks }: Example): string {
+  const code = blocks.filter(({ language }) => language === 'ts');
+  return JSON.stringify(code, (key, value: unknown) =>
+    key === 'page' || key === 'line' ? undefined : value,
+  );
+}
+
+/** The blocks of the examples that will run, and of the first example with each other TypeScript code. */
+export function blocksToCompile(examples: readonly Example[], running: readonly Example[]): Block[] {
+  const compiled = examples.filter(({ name }) => running.some((example) => example.name === name));
+  const seen = new Set(compiled.map(codeOf));
+  for (const example of examples) {
+    const code = codeOf(example);
+    if (!seen.has(code)) compiled.push(example);
+    seen.add(code);
+  }
+  return compiled.flatMap(({ blocks }) => blocks);
+}

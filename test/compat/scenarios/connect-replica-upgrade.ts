@@ -10,6 +10,8 @@ interface Stored {
   readonly worker: Record<string, string>;
   readonly items: readonly object[];
   readonly seats: readonly object[];
+  /** From release 6 on: tables without a key. Each has an unread insert, and the dropped one also its last marker. */
+  readonly keyless?: { readonly kept: string; readonly dropped: string };
 }
 
 const HELD_GUESTS = "SELECT cells ->> 'guest' AS guest FROM streamkeeper_sink_held_rows ORDER BY 1";
@@ -47,6 +49,19 @@ async function assertContinues(postgres: Postgres, url: string, { items, seats }
   await assertBecomes(postgres, HELD_GUESTS, []);
 }
 
+async function assertReportsKeyless(url: string, { keyless }: Stored): Promise<void> {
+  if (keyless === undefined) return;
+  const isReported = async (): Promise<boolean> => {
+    const status = JSON.stringify((await callConnect(url, 'GET', '/connectors/sink/status')).body);
+    const reports = (table: string): boolean => status.includes(`${table} is not copied`);
+    return reports(keyless.kept) && !reports(keyless.dropped);
+  };
+  await until(`the sink reports ${keyless.kept}, and not ${keyless.dropped}`, isReported, {
+    withinMs: 30_000,
+    everyMs: 100,
+  });
+}
+
 export const connectReplicaUpgradeScenario: Scenario = {
   name: 'connect replica tables of an earlier release',
   shows: 'the sink completes a snapshot that the release has begun, and writes the rows that it has held',
@@ -66,6 +81,7 @@ export const connectReplicaUpgradeScenario: Scenario = {
         const { bootstrapServers } = servers;
         await using connect = await startConnect({ bootstrapServers, config: recording.stored.worker });
         await assertContinues(postgres, connect.url, recording.stored);
+        await assertReportsKeyless(connect.url, recording.stored);
       } finally {
         await postgres.remove();
       }

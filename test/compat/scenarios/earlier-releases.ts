@@ -9,7 +9,7 @@ import { linkPackages, PACKAGES_OF_PAGES, projectSetup } from '../../support/doc
 import type { Example } from '../../support/docs/recorded-examples.ts';
 import { runPage } from '../../support/docs/run-page.ts';
 import { compileSnippets, installPackage } from '../../support/docs/snippets.ts';
-import { unpackExamples } from '../releases/examples.ts';
+import { blocksToCompile, unpackExamples } from '../releases/examples.ts';
 import { examplesWithOtherPackages } from '../releases/other-packages.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
@@ -70,12 +70,9 @@ async function runExamples(
   try {
     installPackage(workspace);
     const examples = unpackExamples(join(context.toolbox.root, 'test/golden/releases'), workspace);
-    const compileErrors = compileSnippets(
-      workspace,
-      examples.flatMap(({ blocks }) => blocks),
-    );
     const selected = select(examples, workspace);
     if (selected.length === 0) throw new Missing('an example that matches RELEASE_EXAMPLES');
+    const compileErrors = compileSnippets(workspace, blocksToCompile(examples, selected));
     const runErrors = await mapConcurrently(selected, EXAMPLES_AT_A_TIME, (example) =>
       failuresOf(example, workspace, context),
     );

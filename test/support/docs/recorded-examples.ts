@@ -21,6 +21,10 @@ export interface RecordedExamples {
 }
 
 export function writeRecordedExamples(directory: string, examples: RecordedExamples): void {
+  const pages = examples.pages.length;
+  const files = Object.keys(examples.files).length;
+  if (pages === 0 || files === 0)
+    throw new Error(`found ${pages} pages and ${files} files, but every release has both`);
   writeFileSync(join(directory, FILE), gzipSync(JSON.stringify(examples, null, 1), { level: 9 }));
 }
 

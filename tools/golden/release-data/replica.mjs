@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 
 const TABLES = ['items', 'seats'];
+const KEYLESS = { kept: 'notes', dropped: 'drafts' };
 const WORKER = {
   'key.converter': 'JsonConverter',
   'value.converter': 'JsonConverter',
@@ -10,7 +11,7 @@ const WORKER = {
   'offset.flush.interval.ms': '100',
 };
 
-function connectors({ host, port, user, password }, url) {
+function connectors({ host, port, user, password }, url, topics) {
   return [
     {
       name: 'source',
@@ -26,7 +27,7 @@ function connectors({ host, port, user, password }, url) {
     {
       name: 'sink',
       'connector.class': 'PostgresSink',
-      topics: TABLES.map((table) => `db.public.${table}`).join(),
+      topics: topics.join(),
       'connection.url': url,
       'connection.user': user,
       'connection.password': password,
@@ -47,25 +48,29 @@ async function until(what, holds) {
 /**
  * Stops a sink in replica mode in the middle of a snapshot of `items`, with two held rows of `seats`, and dumps its
  * database to `copy.sql`. The topics have all that it still needs. Returns the rows of the source.
+ * `withKeyless` adds two tables without a key, and drops one after the sink has stopped.
  */
-export async function fillReplica(entry, { bootstrapServers }, postgres) {
+export async function fillReplica(entry, { bootstrapServers }, postgres, withKeyless) {
   const { createAdmin } = await entry('clients');
   const { startConnect } = await entry('connect');
   const inCopy = (sql) => postgres.query(sql, 'copy');
   const rowsOf = (table, database) => postgres.query(`SELECT * FROM ${table} ORDER BY id`, database);
   const untilFound = (sql) => until(sql, async () => (await inCopy(sql)).length > 0);
+  const keyless = withKeyless ? Object.values(KEYLESS) : [];
+  const topics = [...TABLES, ...keyless].map((table) => `db.public.${table}`);
   const admin = createAdmin({ bootstrapServers });
   await admin.createTopics(
-    TABLES.map((table) => ({ name: `db.public.${table}`, partitions: 2, configs: { 'retention.ms': '-1' } })),
+    topics.map((name) => ({ name, partitions: 2, configs: { 'retention.ms': '-1' } })),
   );
   await postgres.query('CREATE DATABASE copy');
   await postgres.query(`CREATE TABLE items (id int, region text, price numeric(8, 2), PRIMARY KEY (id, region));
     INSERT INTO items SELECT n, 'süd', n * 1.5 FROM generate_series(1, 12) AS n;
     CREATE TABLE seats (id int PRIMARY KEY, code text, guest text); INSERT INTO seats VALUES (1, 'a', 'ada')`);
+  for (const table of keyless) await postgres.query(`CREATE TABLE ${table} AS SELECT 'a' AS line`);
   const connect = await startConnect({
     bootstrapServers,
     config: WORKER,
-    connectors: connectors(postgres, postgres.jdbcUrl('copy')),
+    connectors: connectors(postgres, postgres.jdbcUrl('copy'), topics),
   });
   const call = (method, path) => fetch(`${connect.url}/connectors/${path}`, { method });
   const stop = async (name) => {
@@ -81,6 +86,7 @@ export async function fillReplica(entry, { bootstrapServers }, postgres) {
       isDeepStrictEqual(await rowsOf(table, 'copy'), await rowsOf(table)),
     );
   }
+  await untilFound(`SELECT FROM streamkeeper_sink_snapshots HAVING count(*) = ${topics.length}`);
   await untilFound('SELECT FROM streamkeeper_sink_snapshots HAVING count(open_topic) = 0');
 
   // The rows from 90 on are only in the copy.
@@ -95,14 +101,25 @@ export async function fillReplica(entry, { bootstrapServers }, postgres) {
   );
   await stop('sink');
 
-  const places = [0, 1].map((partition) => ({ topic: 'db.public.seats', partition, at: 'latest' }));
-  const ends = async () => [...(await admin.listOffsets(places)).values()].map(({ offset }) => offset).join();
-  const before = await ends();
-  await postgres.query("UPDATE seats SET guest = 'bea' WHERE id = 2");
-  await until('the change of a held row', async () => (await ends()) !== before);
+  const capture = async (table, sql) => {
+    const places = [0, 1].map((partition) => ({ topic: `db.public.${table}`, partition, at: 'latest' }));
+    const ends = async () =>
+      [...(await admin.listOffsets(places)).values()].map(({ offset }) => offset).join();
+    const before = await ends();
+    await postgres.query(sql);
+    await until(`the record for ${sql}`, async () => (await ends()) !== before);
+  };
+  await capture('seats', "UPDATE seats SET guest = 'bea' WHERE id = 2");
+  for (const table of keyless) await capture(table, `INSERT INTO ${table} VALUES ('b')`);
+  if (withKeyless) await capture(KEYLESS.dropped, `DROP TABLE ${KEYLESS.dropped}`);
   await stop('source');
   await connect.close();
   await admin.close();
   await postgres.runClient('pg_dump', '--file', 'copy.sql', 'copy');
-  return { worker: WORKER, items: await rowsOf('items'), seats: await rowsOf('seats') };
+  return {
+    worker: WORKER,
+    items: await rowsOf('items'),
+    seats: await rowsOf('seats'),
+    ...(withKeyless && { keyless: KEYLESS }),
+  };
 }
