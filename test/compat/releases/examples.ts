@@ -8,6 +8,7 @@ import { FOUND_WITHIN_SEEDS, PLANTED_BUGS } from '../../support/planted-bugs.ts'
 import { withExceptions } from './exceptions.ts';
 
 const FIXED_PROGRAM_SEEDS = 10;
+const COPY_FILES = 'cp -R --';
 
 type Step = readonly [language: string, text: string, ...directives: Directive[]];
 
@@ -103,7 +104,7 @@ function unpackRelease(directory: string, target: string): Example[] {
     return { ...page, name, blocks: page.blocks.map((block) => ({ ...block, page: name })) };
   });
   return [...paths.flatMap((path) => examplesOfFile(release, path)), ...namedPages].map((example) => {
-    const copyFiles = script(example.name, false, [['sh', `cp -R '${target}/.' .`]]);
+    const copyFiles = script(example.name, false, [['sh', `${COPY_FILES} '${target}/.' .`]]);
     return { ...example, blocks: [...copyFiles.blocks, ...example.blocks] };
   });
 }
@@ -116,12 +117,19 @@ export function unpackExamples(releases: string, workspace: Workspace): Example[
   );
 }
 
-/** The TypeScript blocks of an example, without their positions. */
-function codeOf({ blocks }: Example): string {
-  const code = blocks.filter(({ language }) => language === 'ts');
-  return JSON.stringify(code, (key, value: unknown) =>
-    key === 'page' || key === 'line' ? undefined : value,
-  );
+const withoutPositions = (blocks: readonly Block[]): string =>
+  JSON.stringify(blocks, (key, value: unknown) => (key === 'page' || key === 'line' ? undefined : value));
+
+const codeOf = ({ blocks }: Example): string =>
+  withoutPositions(blocks.filter(({ language }) => language === 'ts'));
+
+/** Keeps the last of equal examples. One that names a folder of its release's files equals no other. */
+export function distinctExamples(examples: readonly Example[]): Example[] {
+  const identity = ({ name, needsServers, blocks }: Example): string => {
+    const content = withoutPositions(blocks.filter(({ text }) => !text.startsWith(COPY_FILES)));
+    return /\b(config\/|examples|programs)/.test(content) ? name + content : `${needsServers}${content}`;
+  };
+  return [...new Map(examples.map((example) => [identity(example), example])).values()];
 }
 
 /** The blocks of the examples that will run, and of the first example with each other TypeScript code. */

@@ -9,7 +9,7 @@ import { linkPackages, PACKAGES_OF_PAGES, projectSetup } from '../../support/doc
 import type { Example } from '../../support/docs/recorded-examples.ts';
 import { runPage } from '../../support/docs/run-page.ts';
 import { compileSnippets, installPackage } from '../../support/docs/snippets.ts';
-import { blocksToCompile, unpackExamples } from '../releases/examples.ts';
+import { blocksToCompile, distinctExamples, unpackExamples } from '../releases/examples.ts';
 import { examplesWithOtherPackages } from '../releases/other-packages.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
@@ -92,7 +92,8 @@ export const earlierReleasesScenarios: readonly Scenario[] = [
     run: (context) =>
       runExamples(
         context,
-        (examples) => requested(examples) ?? (context.quick ? quickSelection(examples) : examples),
+        (examples) =>
+          requested(examples) ?? (context.quick ? quickSelection(examples) : distinctExamples(examples)),
       ),
   },
   {
@@ -106,11 +107,11 @@ export const earlierReleasesScenarios: readonly Scenario[] = [
       const tools = await toolbox.packages(PACKAGES_OF_PAGES);
       return runExamples(context, (examples, workspace) => {
         linkPackages(workspace, [tools, dir, toolbox.root]);
-        const projects = examplesWithOtherPackages(examples).map((example) => ({
+        const projects = examplesWithOtherPackages(examples);
+        return (requested(projects) ?? distinctExamples(projects)).map((example) => ({
           ...example,
           blocks: [projectSetup(workspace, example.name, node), ...example.blocks],
         }));
-        return requested(projects) ?? projects;
       });
     },
   },

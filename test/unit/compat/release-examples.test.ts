@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RELEASES } from '../../../tools/peers/earlier-release.ts';
 import { Workspace } from '../../../tools/workspace.ts';
-import { blocksToCompile } from '../../compat/releases/examples.ts';
+import { blocksToCompile, distinctExamples } from '../../compat/releases/examples.ts';
 import {
   type Example,
   readRecordedExamples,
@@ -34,6 +34,12 @@ describe('the examples of earlier releases', () => {
       /0 files/,
     );
     assert.throws(() => writeRecordedExamples(workspace.path, { pages: [], files: { a: '' } }), /0 pages/);
+  });
+
+  it('run once if they are equal, unless they use the files of their release', () => {
+    const texts = ['old', 'old', 'new', 'examples/a.mjs', 'examples/a.mjs'];
+    const examples = texts.map((text, index) => page(`${index + 1}/a`, index, text));
+    assert.deepEqual(distinctExamples(examples), examples.slice(1));
   });
 
   it('are compiled if they run or have code that no other compiled example has', () => {
