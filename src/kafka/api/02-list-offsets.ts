@@ -35,10 +35,16 @@ export interface ListOffsetsDependencies {
   readonly replicas: Pick<ReplicaManager, 'replica' | 'readPace'>;
   /** Knows the replicas that have no log because it is lost. */
   readonly logReport?: { isMissing(partition: TopicPartition): boolean } | undefined;
+  /** The replicas whose logs lack older segments. */
+  readonly incompleteReplicas?: { has(partition: TopicPartition): boolean } | undefined;
 }
 
 /** ListOffsets: returns the log start, the log end, or the first record at or after a timestamp. */
-export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependencies): Handler {
+export function listOffsetsHandler({
+  replicas,
+  logReport,
+  incompleteReplicas,
+}: ListOffsetsDependencies): Handler {
   return handler({
     request: ListOffsetsRequest,
     response: ListOffsetsResponse,
@@ -97,6 +103,9 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
     if (!isKnownTimestamp(version, query.timestamp))
       return withoutOffset(query, ErrorCode.UNSUPPORTED_VERSION);
     const { partitionIndex } = query;
+    const asksIfComplete = query.timestamp === ListOffsetsTimestamp.EARLIEST && asksForEpochs(request);
+    if (asksIfComplete && incompleteReplicas?.has({ topic, partition: partitionIndex }))
+      return withoutOffset(query, ErrorCode.NONE);
     const partition = replicas.replica(topic, partitionIndex);
     if (isRefused(partition)) {
       return asksForEpochs(request) && logReport?.isMissing({ topic, partition: partitionIndex })

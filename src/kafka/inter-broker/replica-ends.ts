@@ -6,8 +6,9 @@ import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messag
 import {
   type EpochEstimates,
   listReplicaEnds,
+  listReplicaStarts,
   MAX_TIMESTAMP_VERSION,
-  type ReplicaEnd,
+  type SendListOffsets,
 } from '../../wire/kafka/replica-ends.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import type { BrokerReplicaEnd, ReplicaEndsPort, ReplicaQuery } from '../controller/ports.ts';
@@ -22,7 +23,14 @@ const RETRY_MS = 100;
 /** A request of this size costs a broker a few milliseconds. */
 const MAX_PARTITIONS_PER_REQUEST = 500;
 
-/** Asks brokers where the logs of their replicas end. */
+/** Asks one broker. `isRecent` is whether `send` uses {@link MAX_TIMESTAMP_VERSION}. */
+type List<T> = (
+  send: SendListOffsets,
+  partitions: readonly TopicPartition[],
+  isRecent: boolean,
+) => Promise<ReadonlyMap<string, T>>;
+
+/** Asks brokers where the logs of their replicas start and end. */
 export class ReplicaEnds implements ReplicaEndsPort {
   private readonly env: Pick<Env, 'timers' | 'log'>;
   private readonly links: BrokerLinks;
@@ -34,11 +42,25 @@ export class ReplicaEnds implements ReplicaEndsPort {
     this.links = links;
   }
 
-  async of(
+  of(
     queries: readonly ReplicaQuery[],
     timeoutMs: number,
     estimates: EpochEstimates,
   ): Promise<BrokerReplicaEnd[][]> {
+    return this.ask(queries, timeoutMs, (...request) => listReplicaEnds(...request, estimates));
+  }
+
+  /** The log start offsets of the replicas that respond, and are not known to lack segments. */
+  async startsOf(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<number[][]> {
+    const results = await this.ask(queries, timeoutMs, listReplicaStarts);
+    return results.map((starts) => starts.map(({ offset }) => offset).filter((offset) => offset >= 0));
+  }
+
+  private async ask<T>(
+    queries: readonly ReplicaQuery[],
+    timeoutMs: number,
+    list: List<T>,
+  ): Promise<(T & { brokerId: number })[][]> {
     const replicas = queries.flatMap(({ topic, partition, brokerIds }) =>
       brokerIds.map((brokerId) => ({ topic, partition, brokerId })),
     );
@@ -46,8 +68,7 @@ export class ReplicaEnds implements ReplicaEndsPort {
       await Promise.all(
         Array.from(
           groupBy(replicas, ({ brokerId }) => brokerId),
-          async ([id, partitions]) =>
-            [id, await this.onBroker(id, partitions, timeoutMs, estimates)] as const,
+          async ([id, partitions]) => [id, await this.onBroker(id, partitions, timeoutMs, list)] as const,
         ),
       ),
     );
@@ -66,13 +87,13 @@ export class ReplicaEnds implements ReplicaEndsPort {
     this.links.close();
   }
 
-  private async onBroker(
+  private async onBroker<T>(
     brokerId: number,
     partitions: readonly TopicPartition[],
     timeoutMs: number,
-    estimates: EpochEstimates,
-  ): Promise<ReadonlyMap<string, ReplicaEnd>> {
-    const ends = new Map<string, ReplicaEnd>();
+    list: List<T>,
+  ): Promise<ReadonlyMap<string, T>> {
+    const ends = new Map<string, T>();
     if (this.isClosed) return ends;
     const { timers, log } = this.env;
     const abort = new AbortController();
@@ -82,7 +103,7 @@ export class ReplicaEnds implements ReplicaEndsPort {
     for (let isFirst = true; !abort.signal.aborted && missing().length > 0; isFirst = false) {
       try {
         if (!isFirst) await pause(timers, RETRY_MS, abort.signal);
-        await unlessAborted(addEnds(this.links.to(brokerId), missing(), ends, estimates), abort.signal);
+        await unlessAborted(addEnds(this.links.to(brokerId), missing(), ends, list), abort.signal);
       } catch (error) {
         log.debug('a broker has not reported the ends of its logs', { broker: brokerId, error });
       }
@@ -93,20 +114,19 @@ export class ReplicaEnds implements ReplicaEndsPort {
   }
 }
 
-async function addEnds(
+async function addEnds<T>(
   link: BrokerLink,
   partitions: readonly TopicPartition[],
-  ends: Map<string, ReplicaEnd>,
-  estimates: EpochEstimates,
+  ends: Map<string, T>,
+  list: List<T>,
 ): Promise<void> {
   const findsMaxTimestamp = await link.serves(ListOffsetsRequest, MAX_TIMESTAMP_VERSION);
   const version = findsMaxTimestamp ? MAX_TIMESTAMP_VERSION : OLDEST_VERSION;
   for (let at = 0; at < partitions.length; at += MAX_PARTITIONS_PER_REQUEST) {
-    const found = await listReplicaEnds(
+    const found = await list(
       (request) => link.request(LIST_OFFSETS, version, request),
       partitions.slice(at, at + MAX_PARTITIONS_PER_REQUEST),
       findsMaxTimestamp,
-      estimates,
     );
     for (const [key, end] of found) ends.set(key, end);
   }

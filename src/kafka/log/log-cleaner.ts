@@ -185,7 +185,7 @@ export class LogCleaner {
   private async cleanDirtiest(worker: Worker, index: number): Promise<boolean> {
     const chosen = await this.choose();
     const shouldContinue = chosen !== undefined && (!worker.running || (await this.clean(index, chosen)));
-    this.deleteOldSegments();
+    await this.deleteOldSegments();
     return shouldContinue;
   }
 
@@ -215,11 +215,12 @@ export class LogCleaner {
   }
 
   private *compacted(): Generator<UnifiedLog, void> {
-    for (const log of this.ports.logs()) {
-      const key = topicPartitionKey(log.topicPartition);
-      const isFree = !this.inProgress.has(key) && !this.paused.has(key) && !this.uncleanable.has(log);
-      if (log.config.compact && isFree) yield log;
-    }
+    for (const log of this.ports.logs()) if (log.config.compact && this.isFree(log)) yield log;
+  }
+
+  private isFree(log: UnifiedLog): boolean {
+    const key = topicPartitionKey(log.topicPartition);
+    return !this.inProgress.has(key) && !this.paused.has(key) && !this.uncleanable.has(log);
   }
 
   private judge(log: UnifiedLog, nowMs: number): LogToClean | undefined {
@@ -357,10 +358,14 @@ export class LogCleaner {
     this.env.log.error(`${log.directory} cannot be cleaned, and is left as it is until a restart`, { error });
   }
 
-  private deleteOldSegments(): void {
+  private async deleteOldSegments(): Promise<void> {
     for (const log of this.compacted()) {
       try {
-        log.deleteOldSegments();
+        log.applyRetention();
+        const prepared = log.prepareDeletion();
+        if (prepared === undefined) continue;
+        await prepared;
+        if (!log.isClosed && this.isFree(log)) log.deleteOldSegments();
       } catch (error) {
         this.failed(log, error);
       }

@@ -34,6 +34,7 @@ import type { UnifiedLog } from './unified-log.ts';
 const TURN_MS = 20;
 /** Logs flushed or closed concurrently. Each opens files. */
 export const FLUSHES = 8;
+const LISTED_RANGES = 10;
 
 /** Directories that Kafka or the file system keeps beside the logs. */
 const IGNORED = new Set(['lost+found', 'remote-log-index-cache', METADATA_LOG, INNER_ZOOKEEPER]);
@@ -224,20 +225,10 @@ export class LogDirectory {
         });
         progress.logLoaded();
         if (log === undefined) return;
-        const isTruncated = log.logEndOffset < (recoveryPoints.get(key) ?? 0);
-        this.hasTruncatedLog ||= isTruncated;
-        if (parsed.kind !== 'future') {
-          const { shortened } = this.findings;
-          if (isTruncated) shortened.set(key, 'truncated');
-          else if (log.logEndOffset < (highWatermarks.get(key) ?? 0)) shortened.set(key, 'unflushed');
-        }
-        if (log.replicatedStartOffset < log.logStartOffset) {
-          env.log.warn(
-            `The oldest segments of ${log.directory} are missing. Other replicas keep those records, but clients cannot ` +
-              'read them from this one. To fetch them again, stop this broker and delete that directory while another replica leads',
-            { from: log.replicatedStartOffset, to: log.logStartOffset },
-          );
-        }
+        const recoveryPoint = recoveryPoints.get(key) ?? 0;
+        this.hasTruncatedLog ||= log.logEndOffset < recoveryPoint;
+        if (parsed.kind !== 'future')
+          this.noteMissingRecords(log, recoveryPoint, highWatermarks.get(key) ?? 0);
         log.updateHighWatermark(highWatermarks.get(key) ?? 0);
         const cleanedOffset = cleanedOffsets.get(key);
         if (cleanedOffset !== undefined) log.cleanable.cleanedOffset = cleanedOffset;
@@ -258,6 +249,23 @@ export class LogDirectory {
       );
     }
     this.isLoaded = true;
+  }
+
+  /** Compares a loaded log with its checkpointed offsets. */
+  private noteMissingRecords(log: UnifiedLog, recoveryPoint: number, highWatermark: number): void {
+    const { missingRanges: ranges, logEndOffset, directory } = log;
+    const key = topicPartitionKey(log.topicPartition);
+    if (logEndOffset < recoveryPoint) {
+      this.findings.shortened.set(key, 'truncated');
+      ranges.push({ from: logEndOffset, to: Math.max(recoveryPoint, highWatermark) });
+    } else if (logEndOffset < highWatermark) this.findings.shortened.set(key, 'unflushed');
+    if (ranges.length === 0) return;
+    const offsets = ranges.slice(0, LISTED_RANGES).map(({ from, to }) => `${from} to ${to - 1}`);
+    if (ranges.length > LISTED_RANGES) offsets.push('and others');
+    this.env.log.warn(
+      `Offsets ${offsets.join(', ')} are missing from ${directory}: files may have been removed. ` +
+        'The broker fetches those records again if another in-sync replica has them',
+    );
   }
 
   /**

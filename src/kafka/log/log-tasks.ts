@@ -82,9 +82,13 @@ export class LogTasks {
     this.leaps?.cancel();
   }
 
-  private deleteOldSegments(): Promise<void> {
-    return this.forEachLog('delete old segments', async (log) => {
-      // The cleaner applies retention to compacted logs, between its rounds.
+  /** The cleaner applies retention to compacted logs, between its rounds. */
+  private async deleteOldSegments(): Promise<void> {
+    await this.forEachLog('apply the retention', (log) => {
+      if (!log.config.compact) log.applyRetention();
+    });
+    await this.inEachDirectory('delete old segments', async (log) => {
+      if (!log.config.compact) await log.prepareDeletion();
       while (!log.isClosed && !log.config.compact) {
         const count = log.deleteOldSegments();
         if (count === 0) break;
@@ -98,16 +102,17 @@ export class LogTasks {
     return this.forEachLog('expire idle producers', (log) => log.removeExpiredProducers());
   }
 
-  /**
-   * Flushes one log at a time per log directory, because concurrent flushes could exhaust file descriptors. A
-   * stalled disk does not delay the other directories.
-   */
-  private async flushDue(): Promise<void> {
-    const logDirs = new Set(Array.from(this.ports.logs(), ({ logDir }) => logDir));
-    const flush = async (log: UnifiedLog): Promise<void> => {
+  /** Concurrent flushes in one log directory could exhaust file descriptors. */
+  private flushDue(): Promise<void> {
+    return this.inEachDirectory('flush', async (log) => {
       if (this.env.clock.nowMs() - log.lastFlushMs >= log.config.flushMs) await log.flush();
-    };
-    await Promise.all(Array.from(logDirs, (logDir) => this.forEachLog('flush', flush, logDir)));
+    });
+  }
+
+  /** Runs a task on one log at a time per log directory. A stalled disk does not delay the other directories. */
+  private async inEachDirectory(what: string, task: (log: UnifiedLog) => Promise<void>): Promise<void> {
+    const logDirs = new Set(Array.from(this.ports.logs(), ({ logDir }) => logDir));
+    await Promise.all(Array.from(logDirs, (logDir) => this.forEachLog(what, task, logDir)));
   }
 
   /** Runs a task on each log of one log directory, or of all. */

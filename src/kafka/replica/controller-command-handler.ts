@@ -277,8 +277,7 @@ export class ControllerCommandHandler {
   }
 
   /**
-   * Drops a replica that was reassigned to other brokers. Its log stays, because only the controller orders
-   * deletions.
+   * Drops a replica that was reassigned to other brokers, or that lacks segments. Its log stays.
    */
   abandon(topicPartition: TopicPartition): void {
     const partition = this.deps.partitions.get(topicPartition.topic, topicPartition.partition);

@@ -306,7 +306,7 @@ class BrokerServer implements Broker {
       replicas: ReplicaManager;
     },
     registrar: BrokerRegistrar,
-    { replicaEnds, logReport }: Replication,
+    { replicaEnds, logReport, incompleteReplicas }: Replication,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
     assert(followedConfigs !== undefined, 'the configuration must be read before the broker starts serving');
@@ -373,6 +373,7 @@ class BrokerServer implements Broker {
       controller,
       commands,
       logReport,
+      incompleteReplicas,
       coordination,
       events: this.events,
       security: this.security,
@@ -526,6 +527,7 @@ class BrokerServer implements Broker {
     this.status.stop();
     this.controllerClient?.close();
     this.replication?.logReport.close();
+    this.replication?.incompleteReplicas.close();
     this.replication?.replicaEnds.close();
     this.configFollower?.stop();
     this.authorization?.stop();

@@ -17,6 +17,7 @@ import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partiti
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
+import { IncompleteReplicas } from './recovery/incomplete-replicas.ts';
 import { LogReport } from './recovery/log-report.ts';
 
 /** Maximum decompressed size of a batch during validation. */
@@ -46,6 +47,7 @@ export interface Replication {
   readonly replicas: ReplicaManager;
   readonly replicaEnds: ReplicaEnds;
   readonly logReport: LogReport;
+  readonly incompleteReplicas: IncompleteReplicas;
   close(): void;
 }
 
@@ -80,7 +82,13 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     allowsUncleanElection: (topic) => topicConfigs.settingsOf(topic).uncleanLeaderElectionEnable,
     recoveryWaitMs: () => recoveryWaitMs(deps.config()),
   });
-  const replicas = new ReplicaManager(env, {
+  const incompleteReplicas = new IncompleteReplicas({
+    ...deps,
+    replicaEnds,
+    askController,
+    resign: (partition) => replicas.abandon(partition),
+  });
+  const replicas: ReplicaManager = new ReplicaManager(env, {
     brokerId,
     brokerEpoch,
     logManager: deps.logs,
@@ -92,7 +100,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
     askController,
-    withheld: (state) => logReport.withheld(state),
+    withheld: (state) => logReport.withheld(state) ?? incompleteReplicas.withheld(state),
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
     replicaSelection: selectionOf(config),
@@ -123,6 +131,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicas,
     replicaEnds,
     logReport,
+    incompleteReplicas,
     close() {
       replicas.close();
       isrChanges.close();

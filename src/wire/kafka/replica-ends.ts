@@ -11,6 +11,7 @@ export const DEBUGGING_REPLICA_ID = -2;
 export const MAX_TIMESTAMP_VERSION = 7;
 
 const LATEST = -1;
+const EARLIEST = -2;
 const MAX_TIMESTAMP = -3;
 /**
  * Streamkeeper's tagged field, which other brokers ignore. It is empty in the request. In each partition of the
@@ -105,6 +106,19 @@ export async function listReplicaEnds(
       { endOffset: end.offset, leaderEpoch: newest?.get(key)?.leaderEpoch ?? -1, ...epochsIn(end) },
     ]),
   );
+}
+
+/**
+ * Returns the log start offsets of one broker's replicas by partition key. With `isFlexible`, the request has the tagged
+ * field, to which our brokers respond with -1 for a log that lacks older segments.
+ */
+export function listReplicaStarts(
+  send: SendListOffsets,
+  partitions: readonly TopicPartition[],
+  isFlexible: boolean,
+): Promise<Map<string, { readonly offset: number }>> {
+  const tags = isFlexible ? epochsField([], 0) : {};
+  return listOffsets((request) => send({ ...request, ...tags }), partitions, EARLIEST);
 }
 
 async function listOffsets(

@@ -45,7 +45,8 @@ export async function observerOf(
 function cacheFile({ name }: Table, release: string, toolbox: Toolbox): string {
   const folder = join(toolbox.sources, 'comparison', name);
   const hash = createHash('sha256').update(process.version);
-  for (const file of readdirSync(folder).sort()) hash.update(readFileSync(join(folder, file)));
+  for (const file of readdirSync(folder).sort())
+    if (file !== 'table.ts') hash.update(readFileSync(join(folder, file)));
   const directory = join(toolbox.cache, 'comparison');
   mkdirSync(directory, { recursive: true });
   return join(directory, `${name}-${release}-${hash.digest('hex').slice(0, 12)}.ndjson`);

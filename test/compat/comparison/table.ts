@@ -20,7 +20,7 @@ export interface Side {
 export type Measure<T> = (value: T, other: T) => boolean;
 
 export interface Table<C extends Cell = Cell, O extends Observation = Observation> {
-  /** Also the name of its folder. A change in that folder discards the cached results. */
+  /** Also the name of its folder. A change in that folder, except in `table.ts`, discards the cached results. */
   readonly name: string;
   readonly shows: string;
   readonly conditions: { readonly [Name in keyof C]: readonly C[Name][] };

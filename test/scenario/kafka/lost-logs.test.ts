@@ -341,7 +341,7 @@ it('a leader without its oldest segments does not make followers delete theirs, 
     await cluster.sim.advance(35_000);
     const firstOffset = () => batchesOnDisk(cluster.host(2), ['/kafka'], 'ledger-0')?.[0]?.baseOffset;
     assert.equal(firstOffset(), 0);
-    assert.ok(logged(cluster, /The oldest segments of \/kafka\/ledger-0 are missing/));
+    assert.ok(logged(cluster, /Offsets 0 to 0 are missing from \/kafka\/ledger-0/));
     await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
     await admin.deleteRecords([{ ...LEDGER, beforeOffset: 1 }]);
     await cluster.until('the follower deletes the segment', async () => firstOffset() === 1);

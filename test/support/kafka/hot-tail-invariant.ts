@@ -7,6 +7,7 @@ const CHECKED = [
   'appendAsFollower',
   'truncateTo',
   'truncateFullyAndStartAt',
+  'applyRetention',
   'deleteOldSegments',
   'read',
   'readSoon',

@@ -9,6 +9,7 @@ const CHECKED = [
   'roll',
   'truncateTo',
   'truncateFullyAndStartAt',
+  'applyRetention',
   'deleteOldSegments',
   'updateHighWatermark',
   'maybeIncrementLogStartOffset',

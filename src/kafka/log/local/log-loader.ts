@@ -2,7 +2,12 @@ import { basename } from 'node:path';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import type { FileComputation } from '../common/file-io.ts';
-import { FileSuffix, offsetFileName, offsetOfFileName } from '../common/file-names.ts';
+import {
+  FileSuffix,
+  LEADER_EPOCH_CHECKPOINT,
+  offsetFileName,
+  offsetOfFileName,
+} from '../common/file-names.ts';
 import type { LogConfig } from '../common/log-config.ts';
 import { SegmentOverflowError } from '../common/segment-errors.ts';
 import { replayProducers } from '../producer/producer-replay.ts';
@@ -58,7 +63,7 @@ export interface DroppedFiles {
  * 3. After an unclean shutdown, validates every batch from the recovery point on, truncates at the first
  *    corrupt one and drops all later segments. Also drops trailing empty segments that do not start where the
  *    records end.
- * 4. Brings leader epochs and producer state in line with the log end.
+ * 4. Brings leader epochs and producer state in line with the log end, and marks where segments are missing.
  */
 export class LogLoader {
   private readonly context: LogContext;
@@ -72,8 +77,6 @@ export class LogLoader {
   private hasWrongEpochs = false;
   /** Loading has changed segment files in a way that a clean shutdown must make durable. */
   private hasChanges = false;
-  /** The lowest base offset among the segments that the broker had marked as deleted before it stopped. */
-  private firstDeleted = Number.POSITIVE_INFINITY;
 
   constructor(context: LogContext, options: LoadOptions) {
     this.context = context;
@@ -82,7 +85,9 @@ export class LogLoader {
   }
 
   *load(): FileComputation<LoadedLog> {
-    yield* this.finishSwaps(this.removeTemporaryFiles());
+    const { names } = this;
+    const hasEpochCheckpoint = names.includes(LEADER_EPOCH_CHECKPOINT);
+    yield* this.finishSwaps(this.removeTemporaryFiles(names));
     yield* this.openSegments();
     const { options, segments, rollMarkers } = this;
     const end = yield* this.recoverLog();
@@ -91,10 +96,13 @@ export class LogLoader {
     if (!options.cleanShutdown) yield* this.restoreEarlierEpochs();
     options.epochs?.truncateFromEnd(end.logEndOffset);
     const logStartOffset = Math.max(options.logStartOffset, segments.first?.baseOffset ?? 0);
-    // A crash can precede the write of the epochs that retention has removed. Without a sign of retention, the earlier
-    // epochs stay, and show that another program has removed segments.
-    const hasExpiredSegments = this.firstDeleted < (segments.first?.baseOffset ?? 0);
-    options.epochs?.truncateFromStart(hasExpiredSegments ? logStartOffset : options.logStartOffset);
+    // Epochs before the first segment stay, and show that another program has removed segments. Without their checkpoint,
+    // nothing shows that retention has.
+    const earliest = options.epochs?.earliest;
+    if (!hasEpochCheckpoint && earliest !== undefined && options.logStartOffset < logStartOffset)
+      options.epochs?.prepend([{ epoch: earliest.epoch, startOffset: options.logStartOffset }]);
+    options.epochs?.truncateFromStart(options.logStartOffset);
+    if (!this.mayHaveGaps) yield* this.markMissingSegments();
     options.producers.snapshots.removeStray(segments.all.map((segment) => segment.baseOffset));
     yield* replayProducers(options.producers, segments, {
       logStartOffset,
@@ -126,8 +134,8 @@ export class LogLoader {
   }
 
   /** Returns the complete `.swap` files. Ignores files whose names do not start with an offset. */
-  private removeTemporaryFiles(): string[] {
-    const names = this.names.filter((name) => offsetOfFileName(name) !== undefined);
+  private removeTemporaryFiles(all: readonly string[]): string[] {
+    const names = all.filter((name) => offsetOfFileName(name) !== undefined);
     const cleaned = names.filter((name) => name.endsWith(FileSuffix.cleaned));
     const firstCleaned = Math.min(...cleaned.map(baseOf));
     // A split renames its last segment first, so `.swap` files after a `.cleaned` one belong to an
@@ -135,8 +143,6 @@ export class LogLoader {
     const isComplete = (name: string) => baseOf(name) < firstCleaned;
     const swaps = names.filter((name) => name.endsWith(FileSuffix.swap));
     const rest = names.filter((name) => name.endsWith(FileSuffix.deleted) && !this.rollMarkers.load(name));
-    const deleted = rest.find((name) => name.endsWith(FileSuffix.log + FileSuffix.deleted));
-    if (deleted !== undefined) this.firstDeleted = baseOf(deleted);
     for (const name of [...rest, ...cleaned, ...swaps.filter((swap) => !isComplete(swap))]) this.remove(name);
     return swaps.filter(isComplete);
   }
@@ -421,10 +427,24 @@ export class LogLoader {
   private isTailLost(segment: LogSegment, end: number, next: LogSegment | undefined): boolean {
     if (next === undefined) return false;
     if (segment.sizeBytes < this.rollMarkers.bytesBefore(next.baseOffset)) return true;
+    return next.baseOffset > end && !this.mayHaveGaps;
+  }
+
+  private get mayHaveGaps(): boolean {
     const { compact, messageFormatMagic } = this.options.config;
     const wasCleaned = this.options.cleanedOffset !== undefined;
-    const mayHaveGaps = compact || wasCleaned || this.hasGaps || messageFormatMagic < 2;
-    return next.baseOffset > end && !mayHaveGaps;
+    return compact || wasCleaned || this.hasGaps || messageFormatMagic < 2;
+  }
+
+  private *markMissingSegments(): FileComputation<void> {
+    const { all } = this.segments;
+    for (const [index, segment] of all.entries()) {
+      const next = all[index + 1];
+      // The largest timestamp is usually in the last batch, which saves a read.
+      if (next === undefined || segment.largestTimestampAndOffset.offset + 1 === next.baseOffset) continue;
+      const end = yield* readable(segment.readNextOffset());
+      if (end !== undefined && end < next.baseOffset) next.missingFrom = end;
+    }
   }
 
   /**

@@ -6,49 +6,45 @@ const MAX_SEGMENTS_PER_TURN = 50;
 /** More than any difference between time zones. */
 const DAY_MS = 24 * 3_600_000;
 
-export interface RetentionInput {
-  readonly segments: readonly LogSegment[];
+export interface RetainedLog {
+  readonly config: LogConfig;
+  readonly logStartOffset: number;
   readonly highWatermark: number;
   readonly logEndOffset: number;
+  readonly sizeBytes: number;
 }
 
-export interface RetentionRule {
-  readonly applies: (segment: LogSegment, next: LogSegment | undefined) => boolean;
-  readonly reason: string;
-}
-
-/** The rules for deleting segments, in order. Each rule sees the log as the previous rules left it. */
-export function* retentionRules(
-  log: { readonly config: LogConfig; readonly logStartOffset: number; readonly sizeBytes: number },
-  nowMs: number,
-): Generator<RetentionRule, void> {
-  const { retentionBytes, retentionMs } = log.config;
-  yield { applies: beforeLogStart(log.logStartOffset), reason: 'it is below the log start offset' };
-  if (!log.config.delete) return;
-  yield { applies: beyondRetentionBytes(log.sizeBytes, retentionBytes), reason: 'of retention.bytes' };
-  yield { applies: beyondRetentionMs(nowMs, retentionMs), reason: 'of retention.ms' };
+export interface Expiry {
+  /** The offset after the last expired segment. */
+  readonly offset: number;
+  readonly setting: 'retention.bytes' | 'retention.ms';
 }
 
 /**
- * Returns the oldest segments that a rule allows deleting, up to the per-turn limit. Never includes a segment
- * with offsets at or above the high watermark, which may still be truncated, or an empty active segment.
+ * Finds the oldest segments that retention allows deleting. Never includes a segment with offsets at or above the
+ * high watermark, which may still be truncated, or an empty active segment.
  */
-export function deletableSegments(input: RetentionInput, rule: RetentionRule['applies']): LogSegment[] {
-  const deletable: LogSegment[] = [];
-  for (const [index, segment] of input.segments.entries()) {
-    const next = input.segments[index + 1];
-    const end = next?.baseOffset ?? input.logEndOffset;
-    const isEmptyActive = next === undefined && segment.sizeBytes === 0;
-    if (
-      deletable.length === MAX_SEGMENTS_PER_TURN ||
-      isEmptyActive ||
-      input.highWatermark < end ||
-      !rule(segment, next)
-    )
-      break;
-    deletable.push(segment);
+export function findExpiry(
+  log: RetainedLog,
+  segments: readonly LogSegment[],
+  nowMs: number,
+): Expiry | undefined {
+  if (!log.config.delete) return undefined;
+  const { retentionBytes, retentionMs } = log.config;
+  let expiry: Expiry | undefined;
+  let bytesLeft = log.sizeBytes;
+  for (const [index, segment] of segments.entries()) {
+    const next = segments[index + 1];
+    const offset = next?.baseOffset ?? log.logEndOffset;
+    bytesLeft -= segment.sizeBytes;
+    if (next !== undefined && offset <= log.logStartOffset) continue;
+    if (log.highWatermark < offset || (next === undefined && segment.sizeBytes === 0)) break;
+    if (retentionBytes >= 0 && bytesLeft >= retentionBytes) expiry = { offset, setting: 'retention.bytes' };
+    else if (retentionMs >= 0 && nowMs - Number(segment.largestTimestampMs) > retentionMs)
+      expiry = { offset, setting: 'retention.ms' };
+    else break;
   }
-  return deletable;
+  return expiry;
 }
 
 /** Returns a warning if a timestamp in a log's oldest segment, such as one in microseconds, stops retention by time. */
@@ -67,24 +63,9 @@ export function futureTimestampWarning(
   );
 }
 
-/** Everything in the segment is below the log start. */
-function beforeLogStart(logStartOffset: number) {
-  return (_: LogSegment, next: LogSegment | undefined): boolean =>
-    next !== undefined && next.baseOffset <= logStartOffset;
-}
-
-/** The log stays at or above `retention.bytes` without the segment. */
-function beyondRetentionBytes(sizeBytes: number, retentionBytes: number) {
-  let excess = sizeBytes - retentionBytes;
-  return (segment: LogSegment): boolean => {
-    if (retentionBytes < 0 || excess - segment.sizeBytes < 0) return false;
-    excess -= segment.sizeBytes;
-    return true;
-  };
-}
-
-/** The segment's latest record is older than `retention.ms`. */
-function beyondRetentionMs(nowMs: number, retentionMs: number) {
-  return (segment: LogSegment): boolean =>
-    retentionMs >= 0 && nowMs - Number(segment.largestTimestampMs) > retentionMs;
+/** The oldest segments that lie entirely below the log start, up to the limit for one turn. */
+export function segmentsBelow(logStartOffset: number, segments: readonly LogSegment[]): LogSegment[] {
+  return segments
+    .slice(0, MAX_SEGMENTS_PER_TURN)
+    .filter((_, index) => (segments[index + 1]?.baseOffset ?? Number.POSITIVE_INFINITY) <= logStartOffset);
 }

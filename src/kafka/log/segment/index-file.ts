@@ -3,7 +3,7 @@ import { CoalescedTask } from '../../../base/coalesced-task.ts';
 import type { Int64 } from '../../../base/int64.ts';
 import type { Disk, DiskFile } from '../../../env/disk.ts';
 import { writeAsync } from '../../../env/off-thread.ts';
-import { type FileComputation, readAt } from '../common/file-io.ts';
+import { type FileComputation, type ReadableFile, readAt } from '../common/file-io.ts';
 import { isMissing } from '../common/log-error.ts';
 import { NamedFile } from '../common/named-file.ts';
 
@@ -68,6 +68,8 @@ export class IndexFile {
   private rounds: CoalescedTask | undefined;
   private isSyncWanted = false;
   private isWriting = false;
+  /** The file is missing. Closing does not create it, so that the next start rebuilds the whole index. */
+  private isLost = false;
   /** If unset, as during loading, full pages are written synchronously. */
   inBackground: InBackground | undefined;
 
@@ -134,10 +136,31 @@ export class IndexFile {
         this.loadedPages = undefined;
       }
       const { truncations } = this;
-      wanted.buffer.set(yield* readAt(this.file, wanted.first * this.entryBytes, wanted.buffer.length));
+      wanted.buffer.set(
+        yield* readAt(this.pageReader(), wanted.first * this.entryBytes, wanted.buffer.length),
+      );
       if (truncations === this.truncations) pages.push(wanted);
       else [from, pages] = [undefined, []];
     }
+  }
+
+  /** Reads nothing from a deleted file. The lookup then restarts with the entries that are in memory. */
+  private pageReader(): ReadableFile {
+    const failed = (error: unknown): number => {
+      if (!this.isDeleted(error)) throw error;
+      this.fileLost();
+      return 0;
+    };
+    return {
+      readAsync: (target, position) => this.file.readAsync(target, position).catch(failed),
+      read: (target, position) => {
+        try {
+          return this.file.read(target, position);
+        } catch (error) {
+          return failed(error);
+        }
+      },
+    };
   }
 
   /**
@@ -187,7 +210,7 @@ export class IndexFile {
 
   /** Writes the buffered entries synchronously. */
   persist(): void {
-    if (this.persisted === this.count) return;
+    if (this.persisted === this.count || this.isLost) return;
     this.file.use('write', (file) => file.write([this.waiting], this.persisted * this.entryBytes));
     // The write in flight may overwrite these entries with ones that have since been truncated.
     if (!this.isWriting) this.wrote(this.count);
@@ -233,11 +256,16 @@ export class IndexFile {
 
   /** Keeps only the entries in memory, because another program has deleted the file. Only for a sparse index. */
   fileLost(): void {
+    this.isLost = true;
     this.count -= this.tailStart;
     this.tailStart = 0;
     this.persisted = 0;
     this.page = undefined;
     this.truncations += 1;
+  }
+
+  private isDeleted(error: unknown): boolean {
+    return this.isSparse && isMissing(error) && !this.file.isRetired;
   }
 
   moved(path: string): void {
@@ -267,7 +295,7 @@ export class IndexFile {
     try {
       await this.file.useAsync('update', write);
     } catch (error) {
-      if (!this.isSparse || !isMissing(error) || this.file.isRetired) throw error;
+      if (!this.isDeleted(error)) throw error;
       // An index is written less often than its segment, so a cleaner of /tmp removes it first.
       this.fileLost();
       this.file.use('write', (file) => this.truncateFile(file));
@@ -295,6 +323,7 @@ export class IndexFile {
 
   private truncateFile(file: DiskFile): void {
     file.truncate(this.persisted * this.entryBytes);
+    this.isLost = false;
     this.changes += 1;
   }
 

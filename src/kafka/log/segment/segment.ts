@@ -97,6 +97,8 @@ export class LogSegment {
   cuts = 0;
   /** Set once another program has deleted the files, with their age at that time. Nothing is written to them any more. */
   deletion: 'old' | 'recent' | undefined;
+  /** Where the previous segment ends, if loading has found that the segments between the two are missing. */
+  missingFrom: number | undefined;
   private largest: TimestampOffset | undefined;
   private firstBatchTimestamp: Int64 | undefined;
   /** How many of the segment's file names are known to be durable. */

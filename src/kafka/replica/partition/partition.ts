@@ -371,7 +371,7 @@ export class Partition {
       this.listener.highWatermarkMoved(this);
     }
     const logStart = Math.min(leader.logStartOffset, log.highWatermark);
-    if (logStart > log.logStartOffset)
+    if (logStart > log.replicatedStartOffset)
       log.maybeIncrementLogStartOffset(logStart, "the leader's log start offset increased");
     return info;
   }

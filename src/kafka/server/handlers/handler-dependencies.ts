@@ -15,6 +15,7 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { TokenManager } from '../../tokens/token-manager.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { Coordination } from '../coordinators/coordination.ts';
+import type { IncompleteReplicas } from '../recovery/incomplete-replicas.ts';
 import type { LogReport } from '../recovery/log-report.ts';
 import type { BrokerIdentity } from '../startup/broker-identity.ts';
 
@@ -32,6 +33,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;
   readonly logReport: Pick<LogReport, 'isMissing'>;
+  readonly incompleteReplicas: Pick<IncompleteReplicas, 'has'>;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
   readonly commands: CommandTarget;

@@ -60,7 +60,7 @@ function dataHandlers(deps: HandlerDependencies): Handler[] {
       maxBytes: config().fetchMaxBytes,
       servesZstdToOldClients: hasKafka4Rule(config(), 'servesZstdToOldClients'),
     }),
-    listOffsetsHandler({ replicas, logReport: deps.logReport }),
+    listOffsetsHandler({ replicas, logReport: deps.logReport, incompleteReplicas: deps.incompleteReplicas }),
     deleteRecordsHandler({ replicas }),
     offsetForLeaderEpochHandler({ replicas }),
     alterReplicaLogDirsHandler({ moves: replicas.moves }),

@@ -1,3 +1,4 @@
+import { namesOf } from '../table.ts';
 import { OFFSETS, type Site, VICTIM } from './site.ts';
 
 export const DAY_MS = 86_400_000;
@@ -53,3 +54,19 @@ export const SEQUELS = {
   'a preferred election': ['electPreferred'],
   'a write, a restart and a preferred election': ['write', 'restart', 'electPreferred'],
 } as const;
+
+export const REPLICAS = {
+  one: { ids: [VICTIM], victims: [VICTIM] },
+  three: { ids: [VICTIM, 2, 3], victims: [VICTIM] },
+  'three that all lose files': { ids: [VICTIM, 2, 3], victims: [VICTIM, 2, 3] },
+};
+
+export const conditions = {
+  removed: namesOf(LOSSES),
+  topic: namesOf(TOPICS),
+  broker: namesOf(MOMENTS),
+  replicas: namesOf(REPLICAS),
+  'followed by': namesOf(SEQUELS),
+};
+
+export type FilesCell = { readonly [Name in keyof typeof conditions]: (typeof conditions)[Name][number] };

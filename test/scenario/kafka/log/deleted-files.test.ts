@@ -34,6 +34,7 @@ async function openBed(sim: Simulation, config: LogConfig) {
       manager = await loadedManager(host.env, {
         configFor: () => config,
         highWatermarkCheckpointIntervalMs: 5000,
+        retentionCheckIntervalMs: 60_000,
         cleaner: { ...DEFAULT_CLEANER_CONFIG, backoffMs: 1000 },
       });
     },
@@ -174,6 +175,24 @@ describe('after a cleaner of /tmp has removed the old files', () => {
       ));
   }
 
+  it('a read needs no index file, and the next start rebuilds the index', () =>
+    play(
+      async (bed) => {
+        const index = SEGMENT.replace('.log', '.index');
+        for (let count = 0; count < 1600; count++) append(bed.log());
+        await bed.manager().shutdown();
+        const size = bed.host.disk.tree.stat(index)?.size;
+        await bed.load();
+        bed.remove(index);
+        const options = { startOffset: 7, maxBytes: 1, isolation: 'log-end', minOneMessage: true } as const;
+        assert.equal((await bed.log().readAsync(options)).chunks[0]?.readBigInt64BE(), 7n);
+        await bed.manager().shutdown();
+        await bed.load();
+        assert.equal(bed.host.disk.tree.stat(index)?.size, size);
+      },
+      logConfig({ retentionMs: -1, segmentBytes: 1_000_000, indexIntervalBytes: 0 }),
+    ));
+
   it('an append that finds no file descriptor can be retried', () =>
     play(async (bed) => {
       const logs = await idleLogs(bed);
@@ -299,7 +318,7 @@ describe('after a crash, the warning that the oldest segments are missing', () =
     bed.host.kill();
     bed.host.restart();
     await bed.load();
-    return bed.lines.some((line) => line.startsWith('The oldest segments of /data/t-0 are missing'));
+    return bed.lines.some((line) => line.startsWith('Offsets 0 to 0 are missing from /data/t-0'));
   }
 
   async function twoSegments(bed: Bed): Promise<UnifiedLog> {
@@ -319,11 +338,11 @@ describe('after a crash, the warning that the oldest segments are missing', () =
       assert.equal(bed.log().replicatedStartOffset, 0);
     }));
 
-  it('is never logged if retention had removed them before the leader epochs were written', () =>
+  it('is not logged if the broker is killed as soon as retention has removed them', () =>
     play(
       async (bed) => {
-        const log = await twoSegments(bed);
-        assert.equal(log.deleteOldSegments(), 1);
+        await twoSegments(bed);
+        await bed.sim.runUntil(() => bed.host.disk.tree.stat(SEGMENT) === undefined);
         assert.equal(await warnsAfterRestart(bed), false);
         await bed.sim.advance(ROUND_MS);
         assert.equal(await warnsAfterRestart(bed), false);

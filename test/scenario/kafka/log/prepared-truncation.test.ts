@@ -8,6 +8,7 @@ import { appendKeyed, compactedConfig, dataOf } from '../../../support/kafka/com
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { DEFAULT_CLEANER_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 
 async function openBed(sim: Simulation, config: LogConfig) {
   const { env } = sim.host('broker');
@@ -117,7 +118,7 @@ describe('a prepared truncation', () => {
       log.updateHighWatermark(2000);
       const cutting = cut(log, 900);
       log.maybeIncrementLogStartOffset(2000, 'the test');
-      assert.equal(log.deleteOldSegments(), 1);
+      assert.equal(runRetention(log), 1);
       await cutting;
       assert.deepEqual([log.logStartOffset, log.logEndOffset, sequences(log)], [900, 900, []]);
       assert.deepEqual(manager.offlineLogDirs, []);

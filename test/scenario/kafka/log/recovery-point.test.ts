@@ -8,6 +8,7 @@ import { compactedConfig, keyedBatch } from '../../../support/kafka/compaction.t
 import { DEFAULT_CLEANER_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 import { RecoveryPointRule } from '../../../support/kafka/recovery-points.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { seedRange, sweep } from '../../../support/seeds.ts';
 
 const SMALL = { segmentBytes: 250, indexIntervalBytes: 0, fileDeleteDelayMs: 20 };
@@ -28,7 +29,7 @@ const CHANGES: readonly ((log: UnifiedLog, random: SimRandom) => unknown)[] = [
   (log, random) => log.truncateTo(between(random, log.logStartOffset, log.logEndOffset)),
   (log, random) => random.chance(0.2) && log.truncateFullyAndStartAt(random.below(log.logEndOffset + 20)),
   (log, random) => log.maybeIncrementLogStartOffset(random.below(log.highWatermark + 1), 'the test'),
-  (log) => log.config.compact || log.deleteOldSegments(),
+  (log) => log.config.compact || runRetention(log),
   // Only a log that is being moved is renamed for further use, and it is not cleaned.
   (log, random) =>
     log.config.compact || log.rename(`plain-0.${random.bytes(16).toString('hex')}-future`, 'use'),

@@ -7,6 +7,7 @@ import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import { batchesOf, compactedConfig, keyedBatch } from '../../../support/kafka/compaction.ts';
 import { DEFAULT_CLEANER_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 
 const PARTITION = { topic: 't', partition: 0 };
 
@@ -227,7 +228,7 @@ describe('recovery', () => {
       const resume = bed.host.disk.stall();
       bed.append('a', 'b');
       bed.log.updateHighWatermark(bed.log.logEnd);
-      assert.equal(bed.log.deleteOldSegments(), 1);
+      assert.equal(runRetention(bed.log), 1);
       resume();
       assert.deepEqual(await bed.restart(), [[], 2]);
     }));

@@ -14,6 +14,7 @@ import { BATCH_BYTES, ioError, logBed, putFile, recordingEnv } from '../../../su
 import { DEFAULT_LOG_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { logEnv } from '../../../support/kafka/log-env.ts';
 import { itEach } from '../../../support/kafka/rule-tables.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 
 describe('a flush of a log with the flushed segments 0 and 2', () => {
   const appendOne = (log: UnifiedLog) => log.appendAsLeader(testBatch(), 0);
@@ -85,7 +86,7 @@ describe('the roll markers of the unflushed segments 1 and 2', () => {
         'are removed when retention deletes the previous segment',
         (log) => {
           log.updateHighWatermark(1);
-          log.deleteOldSegments();
+          runRetention(log);
         },
         [2],
       ],

@@ -5,6 +5,7 @@ import { batchesOf, dataOf, keyedBatch } from '../../../support/kafka/compaction
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { DEFAULT_CLEANER_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };
@@ -114,19 +115,19 @@ const TABLE: Record<keyof LogConfig, () => Promise<void>> = {
     append();
     log.roll();
     append();
-    assert.equal(log.deleteOldSegments(), 0);
+    assert.equal(runRetention(log), 0);
     set({ retentionBytes: -2 });
-    assert.equal(log.deleteOldSegments(), 0, 'any negative number is no limit');
+    assert.equal(runRetention(log), 0, 'any negative number is no limit');
     set({ retentionBytes: 60 });
-    assert.equal(log.deleteOldSegments(), 1);
+    assert.equal(runRetention(log), 1);
   },
   retentionMs: async () => {
     const { env, log, set, append } = await openLog();
     append();
     env.time.advance(HOUR_MS);
-    assert.equal(log.deleteOldSegments(), 0);
+    assert.equal(runRetention(log), 0);
     set({ retentionMs: 1000 });
-    assert.equal(log.deleteOldSegments(), 1);
+    assert.equal(runRetention(log), 1);
     assert.equal(log.logStartOffset, 1);
   },
   fileDeleteDelayMs: async () => {
@@ -134,7 +135,7 @@ const TABLE: Record<keyof LogConfig, () => Promise<void>> = {
     append();
     log.roll();
     set({ fileDeleteDelayMs: 10 });
-    log.deleteOldSegments();
+    runRetention(log);
     assert.ok(files('.deleted').length > 0);
     await pass(20);
     assert.deepEqual(files('.deleted'), []);

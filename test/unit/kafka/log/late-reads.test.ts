@@ -9,6 +9,7 @@ import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { settle } from '../../../support/settle.ts';
 
 const DELETE_DELAY_MS = 1000;
@@ -118,7 +119,7 @@ describe('a read that leaves the records in their file', () => {
     const room = new NoRoom();
     const late = readAll(log, room);
     log.maybeIncrementLogStartOffset(1, 'a test wants it');
-    assert.equal(log.deleteOldSegments(), 1);
+    assert.equal(runRetention(log), 1);
     await settle();
     env.time.advance(DELETE_DELAY_MS);
     await settle();

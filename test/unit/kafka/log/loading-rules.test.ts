@@ -284,7 +284,7 @@ describe('a log directory whose log ends at offset 2', () => {
       [
         'is truncated with a later recovery point',
         { checkpoints: { 'recovery-point': 3 } },
-        { ...usual, shortened: ['truncated'], recoveryPoint: 2 },
+        { ...usual, shortened: ['truncated'], recoveryPoint: 2, warnings: 1 },
       ],
       [
         'lost unflushed records with a later high watermark',
@@ -317,9 +317,9 @@ describe('a log directory whose log ends at offset 2', () => {
       ],
       ['warns of them after a crash', { segments: { 1: batches(1) } }, { ...usual, warnings: 1 }],
       [
-        'does not warn of them if retention had marked them as deleted',
+        'warns of them although a segment is marked as deleted',
         { segments: { 1: batches(1) }, files: { [fileName(0, '.log.deleted')]: '' } },
-        usual,
+        { ...usual, warnings: 1 },
       ],
       [
         'does not check indexes that recovery rebuilds',

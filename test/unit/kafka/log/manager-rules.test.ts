@@ -17,6 +17,7 @@ import { DEFAULT_CLEANER_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager, logEnv, logManagerOptions } from '../../../support/kafka/log-env.ts';
 import { A, B, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
 import { fake, itEach } from '../../../support/kafka/rule-tables.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { settle } from '../../../support/settle.ts';
 
 const STORAGE_ERROR = { error: 'KAFKA_STORAGE_ERROR' };
@@ -219,6 +220,8 @@ describe('the periodic tasks', () => {
         config: { compact, flushMs },
         lastFlushMs: env.clock.nowMs(),
         flush: () => seen.push('flush'),
+        applyRetention: () => undefined,
+        prepareDeletion: () => undefined,
         deleteOldSegments: () => {
           seen.push('retention');
           return deletions.shift() ?? 0;
@@ -392,7 +395,7 @@ describe('the log cleaner', () => {
     const steps = cleanable.replace([cleanable.createCleaned(0)], cleanable.segmentsIn(0, 2));
     steps.next();
     log.maybeIncrementLogStartOffset(1, 'test');
-    log.deleteOldSegments();
+    runRetention(log);
     assert.throws(() => steps.next(), CleaningAbortedError);
     assert.deepEqual(
       env.disk.list(log.directory).filter((name) => name.endsWith('.cleaned')),

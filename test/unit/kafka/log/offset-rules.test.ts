@@ -4,13 +4,14 @@ import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import { ListOffsetsTimestamp } from '../../../../src/kafka/log/common/log-types.ts';
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { type EpochEntry, LeaderEpochCache } from '../../../../src/kafka/log/local/leader-epoch-cache.ts';
-import { deletableSegments } from '../../../../src/kafka/log/local/retention.ts';
+import { segmentsBelow } from '../../../../src/kafka/log/local/retention.ts';
 import { MAX_RELATIVE_OFFSET } from '../../../../src/kafka/log/segment/offset-index.ts';
 import type { LogSegment } from '../../../../src/kafka/log/segment/segment.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, logBed, replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { fake, itEach } from '../../../support/kafka/rule-tables.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 
 const pairs = (entries: readonly EpochEntry[]) =>
   entries.map(({ epoch, startOffset }) => `${epoch}@${startOffset}`).join(' ');
@@ -289,7 +290,7 @@ describe('retention of three segments with one record each, 100 ms old', () => {
         log.appendAsLeader(testBatch({ timestamp: env.clock.nowMs() - 100 }), 0);
       log.updateHighWatermark(highWatermark);
       log.maybeIncrementLogStartOffset(logStart, 'test');
-      return log.deleteOldSegments() + log.deleteOldSegments();
+      return runRetention(log) + runRetention(log);
     },
     [
       ['deletes nothing without limits', {}, 0],
@@ -491,7 +492,7 @@ it('retention deletes at most 50 segments in one turn', () => {
   const segments = Array.from({ length: 60 }, (_, baseOffset) =>
     fake<LogSegment>({ baseOffset, sizeBytes: 1 }),
   );
-  assert.equal(deletableSegments({ segments, highWatermark: 60, logEndOffset: 60 }, () => true).length, 50);
+  assert.equal(segmentsBelow(60, segments).length, 50);
 });
 
 it('an offset lookup finds nothing if the batch is truncated after its header was read', async () => {

@@ -4,6 +4,7 @@ import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 
 const EXPIRATION_MS = 1000;
 
@@ -90,7 +91,7 @@ describe('a reader of committed records', () => {
     lead(log, testBatch());
     const reading = log.readAsync(readCommitted());
     log.maybeIncrementLogStartOffset(2, 'a test wants it');
-    assert.equal(log.deleteOldSegments(), 1);
+    assert.equal(runRetention(log), 1);
     await assert.rejects(reading, { error: 'OFFSET_OUT_OF_RANGE' });
   });
 });

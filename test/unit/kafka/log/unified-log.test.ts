@@ -9,6 +9,7 @@ import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logConfig, logEnv, refused } from '../../../support/kafka/log-env.ts';
+import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };
@@ -245,7 +246,7 @@ describe('reading', () => {
       log.updateHighWatermark(log.logEndOffset);
       log.maybeIncrementLogStartOffset(1, 'test');
       const last = { startOffset: kept, maxBytes: 100, isolation: 'log-end', minOneMessage: true } as const;
-      assert.deepEqual([log.isHot(last), log.deleteOldSegments(), log.isHot(last)], [true, 1, isHot]);
+      assert.deepEqual([log.isHot(last), runRetention(log), log.isHot(last)], [true, 1, isHot]);
     });
   }
 });
@@ -329,19 +330,19 @@ describe('retention', () => {
 
   it('by size keeps at least retention.bytes', async () => {
     const { log } = await segmentsOf({ retentionBytes: size * 2 + 1 });
-    assert.equal(log.deleteOldSegments(), 2);
+    assert.equal(runRetention(log), 2);
     assert.deepEqual([log.logStartOffset, log.sizeBytes], [2, size * 3]);
   });
 
   it('by time goes by the records, and begins a new segment when all are old', async () => {
     const { env, log, files } = await segmentsOf({ retentionMs: 2000 });
     env.time.advance(4500);
-    assert.equal(log.deleteOldSegments(), 3);
+    assert.equal(runRetention(log), 3);
     assert.deepEqual([log.logStartOffset, log.segmentCount], [3, 2]);
     env.time.advance(10_000);
-    assert.equal(log.deleteOldSegments(), 2);
+    assert.equal(runRetention(log), 2);
     assert.deepEqual([log.logStartOffset, log.logEndOffset, log.segmentCount], [5, 5, 1]);
-    assert.equal(log.deleteOldSegments(), 0);
+    assert.equal(runRetention(log), 0);
     await settle();
     env.time.advance(60_000);
     await settle();
@@ -354,18 +355,18 @@ describe('retention', () => {
     for (let index = 0; index < 3; index++) log.appendAsLeader(testBatch(), 0);
     log.updateHighWatermark(1);
     env.time.advance(1000);
-    assert.equal(log.deleteOldSegments(), 1);
+    assert.equal(runRetention(log), 1);
     assert.equal(log.logStartOffset, 1);
   });
 
   it('removes segments below the log start, compacted or not', async () => {
     const { log } = await segmentsOf({ compact: true, delete: false, retentionBytes: 1 });
-    assert.equal(log.deleteOldSegments(), 0);
+    assert.equal(runRetention(log), 0);
     refused('OFFSET_OUT_OF_RANGE', () => log.maybeIncrementLogStartOffset(6, 'test'));
     assert.equal(log.maybeIncrementLogStartOffset(3, 'test'), true);
     assert.equal(log.maybeIncrementLogStartOffset(2, 'test'), false);
     refused('OFFSET_OUT_OF_RANGE', () => read(log, 2));
-    assert.equal(log.deleteOldSegments(), 3);
+    assert.equal(runRetention(log), 3);
     assert.equal(log.firstSegmentBaseOffset, 3);
   });
 });

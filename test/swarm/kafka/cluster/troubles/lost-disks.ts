@@ -1,6 +1,7 @@
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
+import { offsetFileName } from '../../../../../src/kafka/log/common/file-names.ts';
 import { topicPartitionKey } from '../../../../../src/wire/kafka/topic-partition.ts';
-import { LOG_LOSSES, loseLog } from '../../../../support/kafka/lose-log.ts';
+import { LOG_LOSSES, loseLog, removeTree } from '../../../../support/kafka/lose-log.ts';
 import { InvariantViolation } from '../../../invariant.ts';
 import type { Stage } from './stage.ts';
 import type { Trouble } from './troubles.ts';
@@ -99,6 +100,33 @@ const deletedLog: Trouble = {
   },
 };
 
+/** A stopped broker loses its oldest segment. No replica may end without those records. */
+const missingSegments: Trouble = {
+  ...lostDisk,
+  name: 'an old segment that disappears while its broker is stopped',
+  async play(stage) {
+    stage.forbidLosses();
+    const target = { topic: stage.pick(stage.shape.topics).name, partition: 0 };
+    const victim = stage.pick([0, 1, 2]);
+    await stage.until(
+      () => stage.isInSync(victim, target) && (stage.logOf(victim, target)?.segmentCount ?? 0) > 2,
+    );
+    const { disk, logDir } = stage.placeOf(victim, target);
+    if (stage.random.chance(0.5)) stage.kill(victim);
+    else await stage.stop(victim);
+    await stage.until(() => !stage.isInSync(victim, target));
+    removeTree(disk, `${logDir}/${topicPartitionKey(target)}/${offsetFileName(0, '.log')}`);
+    await stage.start(victim, RECOVERY_MS);
+    await stage.until(() => stage.isInSync(victim, target), RECOVERY_MS);
+    const start = stage.logOf(victim, target)?.logStartOffset ?? 0;
+    if (start > 0)
+      throw new InvariantViolation(
+        'an in-sync replica lacks no segment',
+        `broker ${victim} starts at offset ${start}`,
+      );
+  },
+};
+
 /** The operator follows the advice in the log. */
 async function electWaiting(stage: Stage): Promise<void> {
   for (let round = 0; round < 5; round++) {
@@ -115,5 +143,6 @@ export function drawLostDisk(random: SimRandom): Trouble | undefined {
 
 /** For runs that have no other scenario. */
 export function drawDeletedLog(random: SimRandom): Trouble | undefined {
-  return random.chance(0.3) ? deletedLog : undefined;
+  if (!random.chance(0.3)) return undefined;
+  return random.chance(0.5) ? deletedLog : missingSegments;
 }

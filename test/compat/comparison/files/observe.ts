@@ -1,0 +1,107 @@
+import { ClusterSimulation, type Servers } from '../../../support/kafka/cluster-simulation.ts';
+import { removeTree } from '../../../support/kafka/lose-log.ts';
+import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
+import { importFrom, type Side } from '../table.ts';
+import {
+  DAY_MS,
+  type Files,
+  type FilesCell,
+  LOSSES,
+  MOMENTS,
+  REPLICAS,
+  SEQUELS,
+  TOPICS,
+} from './conditions.ts';
+import { Site, VICTIM } from './site.ts';
+
+export type Observed = {
+  readonly unreadable: number;
+  /** After the broker that lost files has stopped. */
+  readonly unreadableOnOthers: number;
+  readonly failedWrites: number;
+  readonly exits: number;
+  readonly lossWithoutWarning: boolean;
+  readonly warningWithoutLoss: boolean;
+  readonly longestWaitMs: number;
+};
+
+/** Longer than the intervals of the checkpoints and of the check for deleted files. */
+const ROUND_MS = 5500;
+const SETTINGS = {
+  'log.initial.task.delay.ms': '0',
+  'log.flush.offset.checkpoint.interval.ms': '5000',
+  'log.flush.start.offset.checkpoint.interval.ms': '5000',
+  'log.retention.check.interval.ms': '15000',
+  'log.cleaner.backoff.ms': '5000',
+  'log.cleaner.dedupe.buffer.size': '2000000',
+  'offsets.topic.num.partitions': '1',
+};
+const LOSS_WARNING = /missing|lost records|deleted|no such file|ENOENT/;
+const SERVER_MODULES = ['kafka/server/broker', 'kafka/config/broker-config', 'zookeeper/server/start'];
+
+function filesOf({ cluster, topic }: Site, id: number): Files {
+  const folder = `/kafka/${topic}-0`;
+  const files = [...cluster.host(id).disk.tree.files('/kafka')];
+  const all = files.map(([path]) => path).sort();
+  const old = files.filter(([, file]) => file.modifiedMs < cluster.sim.epochMs).map(([path]) => path);
+  const segments = all
+    .filter((path) => path.endsWith('.log'))
+    .map((log) => all.filter((path) => path.startsWith(log.slice(0, -'log'.length))));
+  return { folder, all, old, segments };
+}
+
+/** Writes several segments, and makes all files eleven days old. */
+async function prepare(site: Site, cell: FilesCell): Promise<void> {
+  const { cluster } = site;
+  const { ids } = REPLICAS[cell.replicas];
+  for (const id of ids) await site.start(id);
+  await cluster.createTopic(site.topic, [ids], {
+    'cleanup.policy': TOPICS[cell.topic].policy,
+    'segment.bytes': '400',
+    'min.insync.replicas': ids.length > 1 ? '2' : '1',
+  });
+  if (cell.broker === 'killed just after retention') await site.produce('expired', 8 * DAY_MS);
+  for (let count = 0; count < 13; count++) await site.write();
+  await cluster.sim.advance(ROUND_MS);
+  for (const id of ids)
+    for (const [, file] of cluster.host(id).disk.tree.files('/kafka')) file.modifiedMs -= 11 * DAY_MS;
+  if (cell.removed !== 'files above an age, of an idle partition') await site.write();
+  await cluster.sim.advance(ROUND_MS);
+}
+
+async function play(site: Site, cell: FilesCell): Promise<Observed> {
+  const { cluster } = site;
+  const { ids, victims } = REPLICAS[cell.replicas];
+  await prepare(site, cell);
+  await MOMENTS[cell.broker](site);
+  cluster.sim.logLines.length = 0;
+  for (const id of victims)
+    for (const path of LOSSES[cell.removed](filesOf(site, id))) removeTree(cluster.host(id).disk, path);
+  for (const id of ids) await site.start(id);
+  await cluster.sim.advance(ROUND_MS);
+  for (const step of SEQUELS[cell['followed by']]) await site[step]();
+  const unreadable = await site.countUnreadable();
+  await site.write();
+  await cluster.sim.advance(1000);
+  const hasWarned = cluster.sim.logLines.some(
+    ({ level, text }) => (level === 'warn' || level === 'error') && LOSS_WARNING.test(text),
+  );
+  await cluster.stop(VICTIM);
+  return {
+    unreadable,
+    unreadableOnOthers: ids.length > 1 ? await site.countUnreadable() : 0,
+    failedWrites: site.failedWrites,
+    exits: site.exits,
+    lossWithoutWarning: unreadable > 0 && !hasWarned,
+    warningWithoutLoss: cell.removed === 'nothing' && hasWarned,
+    longestWaitMs: site.longestWaitMs,
+  };
+}
+
+export async function observe(cell: FilesCell, side: Side, seed: number): Promise<Observed> {
+  const modules = await Promise.all(SERVER_MODULES.map((path) => importFrom(side, `src/${path}.js`)));
+  const servers: Servers = Object.assign({}, ...modules);
+  const cluster = new ClusterSimulation(seed, SETTINGS, servers);
+  const restore = ignoreKilledProcesses();
+  return cluster.run(0, () => play(new Site(cluster, TOPICS[cell.topic].name), cell)).finally(restore);
+}
