@@ -32,7 +32,7 @@ const AT_REST: readonly Allowance[] = [
   ['kafka/log/log-directory', 'stat list makeDirectory syncDirectory lock', 'opens a log directory'],
   ['kafka/log/load-progress', 'list stat', 'measures what is to be loaded'],
   ['kafka/log/offset-checkpoint', 'read write', 'is read at the start; its write is a promise'],
-  ['kafka/log/local/log-loader', 'remove rename syncNow', 'repairs logs'],
+  ['kafka/log/local/log-loader', 'stat remove rename syncNow', 'repairs logs'],
   ['kafka/log/segment/segment', 'syncNow syncDirectory', 'repairs segments'],
   ['kafka/log/segment/segment-swap', 'syncDirectory', 'repairs segments'],
   ['kafka/log/segment/record-file', 'write syncNow', 'repairs segments'],

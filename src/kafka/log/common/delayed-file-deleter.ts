@@ -12,9 +12,11 @@ import type { LogDirFailures } from './log-dir-failures.ts';
 import { isDiskError, LogError } from './log-error.ts';
 
 /** Smaller files are quick to delete. */
-const LARGE_BYTES = 1024 * 1024;
+export const LARGE_BYTES = 1024 * 1024;
 /** How long to wait before retrying a file that is still open, or a directory that contains one. */
 const RETRY_MS = 1000;
+/** How long a shutdown goes on deleting files. */
+const FINISH_MS = 1000;
 
 export interface FileDeletion {
   readonly logDir: string;
@@ -39,7 +41,8 @@ export class DelayedFileDeleter {
   private readonly queues = new Map<string, Promise<void>>();
   /** The paths whose removal an open file has prevented. */
   private readonly postponed = new Set<string>();
-  private isFinishing = false;
+  /** Set at shutdown. No removal starts after this time. */
+  private deadlineMs: number | undefined;
 
   constructor(env: Env, failures: LogDirFailures, descriptorRetry: DescriptorRetry) {
     this.env = env;
@@ -62,9 +65,9 @@ export class DelayedFileDeleter {
     this.waiting.set(begin, this.env.timers.after(delayMs, begin));
   }
 
-  /** Runs all scheduled deletions now, at shutdown. Resolves when they are done. */
+  /** Runs the scheduled deletions now, at shutdown. What remains after {@link FINISH_MS} is left for the next start. */
   async finish(): Promise<void> {
-    this.isFinishing = true;
+    this.deadlineMs = this.env.clock.monotonicMs() + FINISH_MS;
     for (const [begin, timer] of [...this.waiting]) {
       timer.cancel();
       begin();
@@ -88,7 +91,8 @@ export class DelayedFileDeleter {
 
   /** Does not wait for an open file, which would delay the other removals and the shutdown. */
   private async removeOrPostpone(logDir: string, directory: () => string, name: string): Promise<void> {
-    const { disk, log } = this.env;
+    const { clock, disk, log } = this.env;
+    if (this.deadlineMs !== undefined && clock.monotonicMs() >= this.deadlineMs) return;
     const path = `${directory()}/${name}`;
     const isRetry = this.postponed.delete(path);
     try {
@@ -100,7 +104,7 @@ export class DelayedFileDeleter {
       if (!isOpen && !disk.heldFiles?.mayHaveCaused(error, path)) throw error;
       if (!isRetry) log.info(`${path} is removed later, because a file may still be open: ${error.message}`);
       // At shutdown, leave the deletion for the next start.
-      if (this.isFinishing) return;
+      if (this.deadlineMs !== undefined) return;
       this.postponed.add(path);
       this.schedule({ logDir, directory, names: [name], delayMs: RETRY_MS });
     }

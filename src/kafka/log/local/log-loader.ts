@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
+import { LARGE_BYTES } from '../common/delayed-file-deleter.ts';
 import type { FileComputation } from '../common/file-io.ts';
 import {
   FileSuffix,
@@ -18,7 +19,7 @@ import { Segments } from '../segment/segments.ts';
 import { splitSegment } from '../segment/split-segment.ts';
 import type { EpochEntry, LeaderEpochCache } from './leader-epoch-cache.ts';
 import type { LogContext } from './log-context.ts';
-import { RollMarkers } from './roll-markers.ts';
+import { MARKER_NAME, RollMarkers } from './roll-markers.ts';
 
 export interface LoadOptions {
   readonly directory: string;
@@ -127,6 +128,15 @@ export class LogLoader {
     this.context.env.disk.remove(this.pathOf(name));
   }
 
+  /** A large file is removed now, because the disk may be full. Thousands of small ones would delay the start. */
+  private removeDeleted(name: string): void {
+    const path = this.pathOf(name);
+    const isLarge = (this.context.env.disk.stat(path)?.size ?? 0) >= LARGE_BYTES;
+    // A later roll may reuse the name of a duplicate roll marker.
+    if (isLarge || MARKER_NAME.test(name)) this.remove(name);
+    else this.dropped.paths.push(path);
+  }
+
   private open(baseOffset: number, isNew = false): LogSegment {
     const { directory, config } = this.options;
     const preallocated = isNew && config.preallocate ? { preallocatedBytes: config.segmentBytes } : {};
@@ -143,7 +153,8 @@ export class LogLoader {
     const isComplete = (name: string) => baseOf(name) < firstCleaned;
     const swaps = names.filter((name) => name.endsWith(FileSuffix.swap));
     const rest = names.filter((name) => name.endsWith(FileSuffix.deleted) && !this.rollMarkers.load(name));
-    for (const name of [...rest, ...cleaned, ...swaps.filter((swap) => !isComplete(swap))]) this.remove(name);
+    for (const name of rest) this.removeDeleted(name);
+    for (const name of [...cleaned, ...swaps.filter((swap) => !isComplete(swap))]) this.remove(name);
     return swaps.filter(isComplete);
   }
 

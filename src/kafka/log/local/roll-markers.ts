@@ -1,7 +1,7 @@
 import type { Disk } from '../../../env/disk.ts';
 import { FileSuffix, offsetFileName, offsetOfFileName } from '../common/file-names.ts';
 
-const MARKER_NAME = /^\d{20}\.after-(\d{1,15})\.deleted$/;
+export const MARKER_NAME: RegExp = /^\d{20}\.after-(\d{1,15})\.deleted$/;
 
 /**
  * Empty files that exist from a roll until the previous segment is flushed. The name has the base offset of the new segment

@@ -4,7 +4,8 @@ import type { Disk } from '../../../../src/env/disk.ts';
 import { DelayedFileDeleter } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
 import { DescriptorRetry } from '../../../../src/kafka/log/common/descriptor-retry.ts';
 import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
-import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
+import { putFile, recordingEnv } from '../../../support/kafka/log-bed.ts';
+import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 /** An environment whose disk removes a file only when the test allows it. */
@@ -57,6 +58,36 @@ describe('files that wait for their removal', () => {
     underWay.get('/b/t-0.x-delete/2')?.();
     await settle();
     assert.deepEqual([env.disk.list('/a'), env.disk.list('/b')], [['1', '2'], []]);
+  });
+
+  it('are left for the next start when a shutdown has deleted files for a second', async () => {
+    const { env, underWay } = slowRemovals();
+    const removals = new DelayedFileDeleter(
+      env,
+      new LogDirFailures(() => undefined),
+      new DescriptorRetry(env),
+    );
+    removals.schedule({ ...inDirectory('/a'), names: ['1', '2'], delayMs: 60_000 });
+    const finished = removals.finish();
+    await settle();
+    env.time.advance(1000);
+    underWay.get('/a/1')?.();
+    await settle();
+    assert.equal(underWay.size, 0);
+    await finished;
+    assert.deepEqual(env.disk.list('/a'), ['2']);
+  });
+
+  it('are removed during the next start if they are large, and otherwise after the delay', async () => {
+    const env = recordingEnv();
+    const [large, small] = ['00000000000000000000.log.deleted', '00000000000000000000.index.deleted'];
+    putFile(env.disk, `/data/t-0/${large}`, Buffer.alloc(1024 * 1024));
+    putFile(env.disk, `/data/t-0/${small}`);
+    const left = () => env.disk.list('/data/t-0').filter((name) => name.endsWith('.deleted'));
+    await loadedManager(env, { configFor: () => logConfig({ fileDeleteDelayMs: 100 }) });
+    assert.deepEqual(left(), [small]);
+    await env.pass(100);
+    assert.deepEqual(left(), []);
   });
 
   it('are left alone once their log directory has failed, because another process may own it', async () => {

@@ -183,7 +183,6 @@ describe('loading a log', () => {
     ];
     const removed = [
       fileName(7, '.index'),
-      fileName(0, '.log.deleted'),
       fileName(1, '.after-1.deleted'),
       fileName(3, '.after-2.deleted'),
       fileName(7, '.after-1.deleted'),

@@ -250,8 +250,8 @@ describe('a timestamp in the future', () => {
       const { env, log } = await logBed([], config);
       log.appendAsLeader(testBatch({ timestamp: env.clock.nowMs() + aheadMs }), 0);
       log.updateHighWatermark(1);
-      log.deleteOldSegments();
-      log.deleteOldSegments();
+      log.applyRetention();
+      log.applyRetention();
       return env.logged.warn.filter((line) => line.includes('t-0: retention.ms cannot delete segment 0'))
         .length;
     },
