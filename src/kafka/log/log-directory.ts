@@ -264,7 +264,7 @@ export class LogDirectory {
     if (ranges.length > LISTED_RANGES) offsets.push('and others');
     this.env.log.warn(
       `Offsets ${offsets.join(', ')} are missing from ${directory}: files may have been removed. ` +
-        'The broker fetches those records again if another in-sync replica has them',
+        'If the leader has them, the broker fetches the partition again once the other replicas are in sync and the disk has room',
     );
   }
 

@@ -84,3 +84,20 @@ it('replicas that lack different segments stay in sync, and each keeps what it h
     assert.deepEqual(segmentsOf(cluster, 1), [1, 2, 3, 4, 5]);
     assert.deepEqual(segmentsOf(cluster, 2), [0, 1, 2, 4, 5]);
   }));
+
+it('an incomplete replica follows but does not lead while a third one is down, and keeps its old files afterwards', () =>
+  withOrders([1, 2, 3], async (site, cluster) => {
+    for (const id of [3, 1]) await cluster.stop(id);
+    remove(cluster, 1, [segment(0)]);
+    await site.start(1);
+    await site.electPreferred();
+    const [state] = await cluster.partitions('orders');
+    assert.deepEqual([state?.leader, state?.isr.toSorted()], [2, [1, 2]]);
+    assert.deepEqual(segmentsOf(cluster, 1), [1, 2, 3, 4, 5]);
+    await site.start(3);
+    await assertLeadsWithAll(site, 0);
+    const kept = [...cluster.host(1).disk.tree.files('/kafka')].filter(([path]) =>
+      /-stray.*\.log$/.test(path),
+    );
+    assert.equal(kept.length, 5);
+  }));

@@ -11,6 +11,7 @@ import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 
 const CHECK_INTERVAL_MS = 5000;
 const QUERY_TIMEOUT_MS = 1000;
+const RESULTS = { unchecked: ErrorCode.NONE, serving: undefined, offline: ErrorCode.KAFKA_STORAGE_ERROR };
 
 export interface IncompleteReplicasDependencies {
   readonly env: Env;
@@ -27,10 +28,12 @@ export interface IncompleteReplicasDependencies {
 interface Incomplete extends TopicPartition {
   /**
    * - `unchecked`: it takes no role beside another in-sync replica, which has not been asked yet.
-   * - `serving`: no complete replica can replace it.
+   * - `serving`: it leads because no complete replica can, or it follows and cannot be fetched again yet.
    * - `offline`: it fails LeaderAndIsr, so that any controller, Apache's too, removes it from the ISR.
    */
-  phase: 'unchecked' | 'serving' | 'offline';
+  phase: keyof typeof RESULTS;
+  /** The last LeaderAndIsr has named it as the leader. */
+  leads?: boolean;
 }
 
 /**
@@ -71,10 +74,13 @@ export class IncompleteReplicas {
   /** The result for a replica that must not take this role. Undefined if it may. */
   withheld(state: LeaderAndIsrPartition): ErrorCode | undefined {
     const replica = this.replicas.get(topicPartitionKey(state));
-    if (replica?.phase === 'offline') return ErrorCode.KAFKA_STORAGE_ERROR;
-    if (replica?.phase !== 'unchecked' || state.leader < 0) return undefined;
-    if (this.sourcesOf(state).length > 0) return ErrorCode.NONE;
-    replica.phase = 'serving';
+    if (replica === undefined) return undefined;
+    const leads = state.leader === this.deps.brokerId;
+    if (leads && !replica.leads && replica.phase === 'serving') replica.phase = 'unchecked';
+    replica.leads = leads;
+    if (this.sourcesOf(state).length > 0) return RESULTS[replica.phase];
+    if (state.leader >= 0) replica.phase = 'serving';
+    else if (replica.phase === 'offline') replica.phase = 'unchecked';
     return undefined;
   }
 
@@ -134,7 +140,8 @@ export class IncompleteReplicas {
       return wasWithheld;
     }
     if (state === undefined || (state.leader < 0 && replica.phase === 'unchecked')) return false;
-    if (!log.missingRanges.some(({ to }) => starts.some((start) => start < to))) {
+    const hasSource = log.missingRanges.some(({ to }) => starts.some((start) => start < to));
+    if (!hasSource || (state.leader !== brokerId && !this.mayFetchAgain(log, state))) {
       replica.phase = 'serving';
       return wasWithheld;
     }
@@ -146,8 +153,18 @@ export class IncompleteReplicas {
       `Fetching ${key} again from broker ${state.leader}, which has the records that are missing here`,
     );
     logs.preferLogDir(replica, log.logDir);
-    await logs.delete(log.topicPartition);
+    // The leader may fail meanwhile, or lack other segments without knowing it.
+    await logs.setAside(log.topicPartition);
     this.replicas.delete(key);
     return true;
+  }
+
+  /** Whether the partition can do without this replica for a while, and the disk has room for a larger copy. */
+  private mayFetchAgain(log: UnifiedLog, { isr, replicas }: PartitionImage): boolean {
+    const { brokerId, logs } = this.deps;
+    if (isr.filter((id) => id !== brokerId).length < Math.min(2, replicas.length - 1)) return false;
+    return logs
+      .describe()
+      .some(({ logDir, usableBytes }) => logDir === log.logDir && usableBytes >= 2 * log.sizeBytes);
   }
 }
