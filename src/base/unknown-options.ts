@@ -7,6 +7,8 @@ export type OptionNames<T> = Readonly<Record<keyof Required<T>, true>>;
 const MIN_SIMILARITY = 0.6;
 /** Words are compared by prefix, so `topic` matches `topics` and `create` matches `creation`. */
 const STEM_LENGTH = 4;
+/** For each log. Texts can name topics and fields, of which there may be any number. */
+const MAX_WARNINGS = 10_000;
 
 /** The warnings already written to each log, so that repeated calls do not repeat them. */
 const warned = new WeakMap<object, Set<string>>();
@@ -34,10 +36,12 @@ export function warnOnce(log: Pick<Log, 'warn'>, text: string): void {
   if (isFirstWarning(log, text)) log.warn(text);
 }
 
-function isFirstWarning(log: object, what: string): boolean {
+function isFirstWarning(log: Pick<Log, 'warn'>, what: string): boolean {
   const before = warned.get(log) ?? new Set();
-  if (before.has(what)) return false;
+  if (before.has(what) || before.size >= MAX_WARNINGS) return false;
   warned.set(log, before.add(what));
+  if (before.size === MAX_WARNINGS)
+    log.warn(`the limit of ${MAX_WARNINGS} one-time warnings is reached: further ones are not logged`);
   return true;
 }
 

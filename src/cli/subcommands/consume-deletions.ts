@@ -14,16 +14,7 @@ const CHECKS_UNTIL_DELETED = 4;
 /** Warns whenever the reset policy replaces a position that is not in the log. */
 export function warnOfSkippedRecords(consumer: Consumer, output: Pick<Output, 'warn'>): void {
   const { context } = Handlers.of(consumer).feed;
-  const policy = context.settings.autoOffsetReset;
-  if (policy === 'none') return;
-  const targets: Record<string, string> = { earliest: 'the first remaining record', latest: 'the end' };
-  const target = targets[String(policy)] ?? 'the position that auto.offset.reset selects';
-  context.onOutOfRange = (place) => {
-    const partition = context.subscription.get(place);
-    output.warn(
-      `offset ${partition.position} is not in the log of ${partition}, usually because records were deleted: skipping to ${target}`,
-    );
-  };
+  context.onOutOfRange = (_, warning) => output.warn(warning);
 }
 
 /** Calls `report` once for each deletion of a topic that the consumer is waiting for. */

@@ -168,6 +168,7 @@ export type {
   AsyncSerializer,
   DeserializeContext,
   Deserializer,
+  JsonSerdeOptions,
   Serde,
   SerdeContext,
   SerializeContext,

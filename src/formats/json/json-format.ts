@@ -1,11 +1,12 @@
 import type { ByteReader } from '../../base/byte-reader.ts';
 import type { ByteWriter } from '../../base/byte-writer.ts';
 import { isObject, parseJson } from '../../base/json.ts';
+import { mayHaveUnsafeInteger, parseWithBigints } from '../../base/json-integers.ts';
 import { lazyImport } from '../../base/lazy-import.ts';
 import type { Compile, FormatOptions } from '../common/format.ts';
 import { failure } from '../common/registry-error.ts';
 import { isData } from './data-validator.ts';
-import { mayHaveUnsafeInteger, parseWithBigints, restoreDoubles } from './integers.ts';
+import { restoreDoubles } from './integers.ts';
 import { checkResolved, type LoadedSchema, loadSchema } from './load-schema.ts';
 import { sampleOf } from './sample.ts';
 import { patternsOf, type SchemaNode } from './schema-node.ts';

@@ -1,8 +1,8 @@
 import { types } from 'node:util';
 import { getOrPut } from '../../base/collections.ts';
 import { isObject } from '../../base/json.ts';
+import { stringifyWithBigints } from '../../base/json-integers.ts';
 import { entriesOf, fieldOf, inheritedGetters } from '../common/definitions.ts';
-import { stringifyWithBigints } from './integers.ts';
 import { closureOf, memberSchemas, type SchemaNode, variantsOf } from './schema-node.ts';
 
 /** Deeper values may be circular, which the slower path reports. */

@@ -7,7 +7,7 @@ import {
   int32Serde,
   int64Serde,
   isAsyncDeserializer,
-  jsonCheckOf,
+  jsonOptionsOf,
   type Serde,
   type SerdeContext,
   stringSerde,
@@ -136,6 +136,6 @@ const FORMATS = new Map<unknown, string>([
 /** The manifest stores these names, so they must not change. */
 export function formatOf(outer: InternalSerde): string {
   const serde = innermost(outer);
-  const isJson = jsonCheckOf(givenSerde(serde) as Serde<unknown>) !== undefined;
+  const isJson = jsonOptionsOf(givenSerde(serde) as Serde<unknown>) !== undefined;
   return serde.stateSchemas?.format ?? FORMATS.get(serde) ?? (isJson ? 'json' : 'custom');
 }

@@ -1,8 +1,6 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isMissing } from '../../clients/kafka/admin/find-groups.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
-import type { ConsumerInternals } from '../../clients/kafka/handlers/consumer-internals.ts';
-import type { Log } from '../../env/log.ts';
 import type { Inspection, InternalTopicOptions } from '../assignment/internal-topics.ts';
 import { StreamsError } from '../core/errors.ts';
 import type { ChangelogReader } from '../restore/changelog-reader.ts';
@@ -56,14 +54,4 @@ export async function refuseExpiredOffsets(
     'INVALID_STATE',
     `the changelog ${found} has state, but the offsets of group ${applicationId} have expired or were deleted, so the stores would include their input twice: run "streamkeeper streams reset ${applicationId} --force", or set the group's offsets to where it stopped. To accept the duplicates, list the topic in ignoredChangelogs`,
   );
-}
-
-/** The consumer moves a position that is not in the log to the log's beginning. */
-export function warnOfDeletedInput(log: Log, { context }: ConsumerInternals<Buffer, Buffer>): void {
-  context.onOutOfRange = (place) => {
-    const partition = context.subscription.get(place);
-    log.warn(
-      `offset ${partition.position} is not in the log of ${partition}, usually because records were deleted before they were processed: continuing at the first remaining record. Set the topic's retention above the application's longest lag or downtime`,
-    );
-  };
 }

@@ -156,6 +156,8 @@ export class Loop {
         refusal: (topic, hasKey, timestamp) => this.limits.refusal(topic, hasKey, timestamp),
         wallClock: () => env.clock.nowMs(),
         warn: (text, fields) => warnings.warn(text, fields),
+        log: env.log,
+        partitionCounts: topics.partitions,
         debug: (text, fields) => env.log.debug(text, fields),
         globalStore: options.globalStore,
         backOff: serdeBackOff(env),

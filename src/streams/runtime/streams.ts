@@ -20,7 +20,7 @@ import { openDiskStorage } from '../state/disk-storage.ts';
 import { MemoryBudget } from '../state/memory-budget.ts';
 import { memoryStorage, type Storage } from '../state/storage.ts';
 import { isInsideCall } from '../task/deferred.ts';
-import { refuseExpiredOffsets, warnOfDeletedInput } from './expired-offsets.ts';
+import { refuseExpiredOffsets } from './expired-offsets.ts';
 import { Loop } from './loop.ts';
 import { metricsOf, type StreamsMetrics } from './metrics.ts';
 import { type Settings, type StreamsOptions, type StreamsState, settingsOf } from './options.ts';
@@ -242,7 +242,6 @@ export class Streams<T = unknown> implements AsyncDisposable {
     );
     consumer.subscribe(topics.subtopologies.flatMap(({ sources }) => sources));
     const { feed } = Handlers.of(consumer);
-    warnOfDeletedInput(env.log, feed);
     const loop: Loop = new Loop(env, {
       model,
       settings,

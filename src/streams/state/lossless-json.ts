@@ -2,7 +2,8 @@
 // JSON text, so every JSON parser still reads the bytes. docs/internals/streams.md has the format.
 import { isDate, isMap, isSet, isUint8Array } from 'node:util/types';
 import { parseJson } from '../../base/json.ts';
-import { jsonCheckOf, type Serde } from '../../clients/kafka/common/serde.ts';
+import { parseWithBigints } from '../../base/json-integers.ts';
+import { jsonOptionsOf, type Serde } from '../../clients/kafka/common/serde.ts';
 import type { InternalSerde } from '../core/state-serdes.ts';
 
 type Container = Record<string, unknown>;
@@ -20,6 +21,12 @@ const constant = (value: unknown): ExtraType => ({
   toJson: () => null,
   fromJson: (json) => json ?? value,
 });
+
+const BIGINT: ExtraType = {
+  has: (value) => typeof value === 'bigint',
+  toJson: String,
+  fromJson: (json) => (isText(json) ? BigInt(json) : json),
+};
 
 /** The index of a type is stored, so add new ones at the end. */
 const TYPES: readonly ExtraType[] = [
@@ -49,11 +56,7 @@ const TYPES: readonly ExtraType[] = [
     toJson: (map: Map<unknown, unknown>) => [...map],
     fromJson: (json) => (Array.isArray(json) ? new Map(json) : json),
   },
-  {
-    has: (value) => typeof value === 'bigint',
-    toJson: String,
-    fromJson: (json) => (isText(json) ? BigInt(json) : json),
-  },
+  BIGINT,
   constant(Number.NaN),
   constant(Number.POSITIVE_INFINITY),
   constant(Number.NEGATIVE_INFINITY),
@@ -81,11 +84,14 @@ export function lossless<T>(serde: Serde<T>, onInstance?: (className: string) =>
 
 /** Reads the text that {@link lossless} writes. Undefined unless the serde is a `jsonSerde`. */
 export function losslessParser<T>(serde: Serde<T>): ((text: string) => T) | undefined {
-  const check = jsonCheckOf(serde);
-  if (check === undefined) return undefined;
+  const options = jsonOptionsOf(serde);
+  if (options === undefined) return undefined;
+  const { check = (json: unknown) => json as T, bigints = false } = options;
   return (text) => {
-    const json = parseJson(text);
-    return text.endsWith('\r') ? restore(json, text.slice(text.lastIndexOf('\n') + 1), check) : check(json);
+    const json = bigints ? parseWithBigints(text) : parseJson(text);
+    return text.endsWith('\r')
+      ? restore(json, text.slice(text.lastIndexOf('\n') + 1), check, bigints)
+      : check(json);
   };
 }
 
@@ -137,8 +143,8 @@ function withMarks(root: unknown, onInstance: ((className: string) => void) | un
   return text === undefined || marks === '' ? text : `${text}\n${marks}`;
 }
 
-/** `check` sees the plain JSON, as it does in a topic. */
-function restore<T>(json: unknown, marks: string, check: (json: unknown) => T): T {
+/** `check` sees the plain JSON, as it does in a topic. With `bigints`, that includes bigints. */
+function restore<T>(json: unknown, marks: string, check: (json: unknown) => T, bigints: boolean): T {
   if (!MARKS.test(marks)) return check(json);
   const types = new Map<number, ExtraType | undefined>();
   let position = -1;
@@ -164,15 +170,18 @@ function restore<T>(json: unknown, marks: string, check: (json: unknown) => T): 
     if (isText(value)) markedTexts.add(value);
   };
   visit('root', json);
-  const result = { root: check(json) };
-  for (const { parents, name, type } of found) {
+  const result = { root: json };
+  const convert = ({ parents, name, type }: (typeof found)[number]): void => {
     const holder = parents.reduce<unknown>((parent, key) => ownProperty(parent, key), result);
     const value = ownProperty(holder, name);
     // Text that `check` has computed is its result. Text that it has only moved, as by sorting, is restored.
-    if (isText(value) && !markedTexts.has(value)) continue;
+    if (isText(value) && !markedTexts.has(value)) return;
     if (value !== undefined) Reflect.set(holder as object, name, type.fromJson(value));
-  }
-  return result.root;
+  };
+  if (bigints) for (const mark of found) if (mark.type === BIGINT) convert(mark);
+  result.root = check(result.root);
+  for (const mark of found) convert(mark);
+  return result.root as T;
 }
 
 function ownProperty(holder: unknown, name: string): unknown {

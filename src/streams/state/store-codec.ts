@@ -2,7 +2,7 @@ import { readInt64, writeInt64 } from '../../base/int64.ts';
 import {
   float64Serde,
   int64Serde,
-  jsonCheckOf,
+  jsonOptionsOf,
   type Serde,
   type SerdeContext,
   stringSerde,
@@ -78,7 +78,8 @@ export class StoreCodec<K, V> {
     );
     this.#parse =
       options.value === (stringSerde as unknown) ? (text) => text as V : losslessParser(options.value);
-    this.#hasJsonKeys = jsonCheckOf(options.key) !== undefined;
+    const keyOptions = jsonOptionsOf(options.key);
+    this.#hasJsonKeys = keyOptions !== undefined && !keyOptions.bigints;
     this.#warn = warn;
     this.#keyContext = { topic, part: 'key' };
     this.#valueContext = { topic, part: 'value' };

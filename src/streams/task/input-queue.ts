@@ -2,6 +2,7 @@ import { isPromise } from '../../base/realm.ts';
 import { isReplicaMarker, MARKER_SKIPPED } from '../../clients/kafka/common/replica-marker.ts';
 import { isAsyncDeserializer, isThenable } from '../../clients/kafka/common/serde.ts';
 import { placeOf } from '../../clients/kafka/handlers/dead-letter.ts';
+import type { Log } from '../../env/log.ts';
 import { type SourceNode, usesEventTime } from '../core/model.ts';
 import type { InputRecord, StreamRecord } from '../core/record.ts';
 import { SchemaNotLoaded, watchSchemas } from '../core/state-serdes.ts';
@@ -9,12 +10,18 @@ import type { AnySerde } from '../core/topic.ts';
 import type { DeferredQueue } from './deferred.ts';
 import { FUTURE_WARNING_MS } from './dropped.ts';
 import { type KeySchemaCheck, keySchemaCheck } from './key-schema-check.ts';
+import { partitionerCheck } from './partitioner-check.ts';
 import type { FailureSite, Scope } from './scope.ts';
 
 type Decoder = (bytes: Buffer | null, record: Pick<InputRecord, 'headers'>) => unknown;
 
 /** The decoder of an asynchronous serde may return a promise. */
-export function decoderOf(serde: AnySerde<unknown>, topic: string, part: 'key' | 'value'): Decoder {
+export function decoderOf(
+  serde: AnySerde<unknown>,
+  topic: string,
+  part: 'key' | 'value',
+  log?: Log,
+): Decoder {
   if (isAsyncDeserializer(serde)) {
     return (bytes, { headers }) => {
       if (bytes === null) return null;
@@ -26,7 +33,7 @@ export function decoderOf(serde: AnySerde<unknown>, topic: string, part: 'key' |
       }
     };
   }
-  const context = { topic, part };
+  const context = { topic, part, log };
   const decode = (bytes: Buffer | null): unknown => {
     // An input record can wait for its schema, so the task needs no rollback.
     const outer = watchSchemas(undefined);
@@ -76,6 +83,7 @@ export class InputQueue {
   private readonly decodeKey: Decoder;
   private readonly decodeValue: Decoder;
   private readonly checkKey: KeySchemaCheck | undefined;
+  private readonly checkPartitioner: ReturnType<typeof partitionerCheck>;
   private readonly wake: () => void;
   readonly source: RunningSource;
 
@@ -83,9 +91,10 @@ export class InputQueue {
     this.scope = scope;
     this.node = node;
     this.site = { name: node.name, followsInput: true };
-    this.decodeKey = decoderOf(node.key, topic, 'key');
-    this.decodeValue = decoderOf(node.value, topic, 'value');
+    this.decodeKey = decoderOf(node.key, topic, 'key', scope.options.log);
+    this.decodeValue = decoderOf(node.value, topic, 'value', scope.options.log);
     this.checkKey = keySchemaCheck(scope.options, node);
+    this.checkPartitioner = partitionerCheck(scope.options, node);
     this.source = source;
     this.wake = wake;
   }
@@ -189,6 +198,7 @@ export class InputQueue {
       return;
     }
     this.checkKey?.(input, key);
+    this.checkPartitioner?.(input, key);
     this.head = record;
   }
 

@@ -1,4 +1,4 @@
-import type { LogFields } from '../../env/log.ts';
+import type { Log, LogFields } from '../../env/log.ts';
 import { topicNameError } from '../../wire/kafka/topic-name.ts';
 import { StreamsError } from '../core/errors.ts';
 import type { Subtopology, TopologyNode } from '../core/model.ts';
@@ -95,6 +95,10 @@ export interface TaskOptions {
   wallClock(): number;
   /** Logs a warning about a record. The rate is limited for each `text`, which must be constant. */
   warn?(text: string, fields: LogFields): void;
+  /** Shared by the tasks, for warnings that are logged once. */
+  readonly log?: Log;
+  /** The partition counts of the input topics. */
+  readonly partitionCounts?: ReadonlyMap<string, number>;
   debug?(text: string, fields: LogFields): void;
   openBytes(store: StoreSpec): ByteStore;
   /** Finds a store of a global task. */

@@ -154,3 +154,18 @@ describe('a sink', () => {
     assert.equal(String(test.read(output)[0]?.value), 'a');
   });
 });
+
+it('jsonSerde with bigints keeps integers exact in topics and stores, also for its check', () => {
+  const context = { topic: 't', part: 'value' } as const;
+  const text = '{"ids":[-9007199254740993,1790000000000000001,1790000000000001]}';
+  const value = { ids: [-9007199254740993n, 1790000000000000001n, 1790000000000001] };
+  const check = (json: unknown): unknown => {
+    assert.deepEqual(json, value);
+    return json;
+  };
+  const serde = jsonSerde({ bigints: true, check });
+  assert.equal(`${serde.serialize(serde.deserialize(Buffer.from(text), context), context)}`, text);
+  const stored = lossless(serde);
+  for (const bytes of [Buffer.from(text), Buffer.from(stored.serialize(value, context))])
+    assert.deepEqual(stored.deserialize(bytes, context), value);
+});

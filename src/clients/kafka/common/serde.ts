@@ -1,11 +1,21 @@
 import { readBigInt64, writeBigInt64 } from '../../../base/int64.ts';
 import { parseJson } from '../../../base/json.ts';
+import {
+  hasRoundedInteger,
+  mayHaveUnsafeInteger,
+  parseWithBigints,
+  stringifyWithBigints,
+} from '../../../base/json-integers.ts';
+import { warnOnce } from '../../../base/unknown-options.ts';
+import type { Log } from '../../../env/log.ts';
 import { KafkaError } from './kafka-error.ts';
 
 /** The topic and record part being serialized or deserialized. */
 export interface SerdeContext {
   readonly topic: string;
   readonly part: 'key' | 'value';
+  /** @internal Receives warnings about the data. */
+  readonly log?: Pick<Log, 'warn'> | undefined;
 }
 
 /** Converts values to bytes. Never called with null or undefined, which are sent as null. */
@@ -139,34 +149,63 @@ export const bytesSerde: Serde<Buffer> = {
   deserialize: (bytes) => bytes,
 };
 
-const jsonChecks = new WeakMap<object, (value: unknown) => unknown>();
+export interface JsonSerdeOptions<T> {
+  /** Validates or converts a parsed value, and may throw. */
+  readonly check?: ((value: unknown) => T) | undefined;
+  /**
+   * If true, integers beyond 2^53 - 1 are read as bigints, and bigints are written as integers. If false, they are
+   * rounded to numbers. By default, they are rounded with one warning for each topic.
+   */
+  readonly bigints?: boolean | undefined;
+}
+
+const jsonOptions = new WeakMap<object, JsonSerdeOptions<unknown>>();
+/** The contexts whose records need no further search for rounded integers. */
+const warnedOfRounding = new WeakSet<SerdeContext>();
+
+function toJsonOptions<T>(given: JsonSerdeOptions<T>['check'] | JsonSerdeOptions<T>): JsonSerdeOptions<T> {
+  return typeof given === 'function' ? { check: given } : { ...given };
+}
+
+/** An application that calls a serde itself may pass no context. */
+function warnOfRounding(text: string, context: SerdeContext | undefined): void {
+  if (context?.log === undefined || warnedOfRounding.has(context) || !hasRoundedInteger(text)) return;
+  warnedOfRounding.add(context);
+  warnOnce(
+    context.log,
+    `a JSON ${context.part} in ${context.topic} has an integer beyond 2^53, which is rounded: give the serde the option { bigints: true } to keep it exact, or { bigints: false } to accept this`,
+  );
+}
 
 /** JSON in UTF-8. Parsed values are assumed to be of type `T`; `check` can validate them and throw. */
-export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
-  const serde = plainJsonSerde(check);
-  jsonChecks.set(serde, check ?? ((value) => value));
+export function jsonSerde<T>(checkOrOptions?: ((value: unknown) => T) | JsonSerdeOptions<T>): Serde<T> {
+  const serde = plainJsonSerde(checkOrOptions);
+  jsonOptions.set(serde, toJsonOptions(checkOrOptions));
   return serde;
 }
 
 /** Like {@link jsonSerde}, but stores and internal topics also return plain JSON, so a `Date` comes back as text. */
-export function plainJsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
+export function plainJsonSerde<T>(checkOrOptions?: ((value: unknown) => T) | JsonSerdeOptions<T>): Serde<T> {
+  const { check, bigints } = toJsonOptions(checkOrOptions);
   return {
     serialize(value) {
-      const text: string | undefined = JSON.stringify(value);
+      const text: string | undefined = bigints ? stringifyWithBigints(value) : JSON.stringify(value);
       if (text === undefined)
         throw new KafkaError('SERIALIZATION', `cannot serialize ${typeof value} as JSON`);
       return Buffer.from(text, 'utf8');
     },
-    deserialize(bytes) {
-      const value: unknown = parseJson(bytes.toString('utf8'));
+    deserialize(bytes, context) {
+      const text = bytes.toString('utf8');
+      const value = bigints ? parseWithBigints(text) : parseJson(text);
+      if (bigints === undefined && mayHaveUnsafeInteger(text)) warnOfRounding(text, context);
       return check === undefined ? (value as T) : check(value);
     },
   };
 }
 
-/** What a {@link jsonSerde} applies to parsed values. Undefined for other serdes. @internal */
-export function jsonCheckOf<T>(serde: Serde<T>): ((value: unknown) => T) | undefined {
-  return jsonChecks.get(serde) as ((value: unknown) => T) | undefined;
+/** The options of a {@link jsonSerde}. Undefined for other serdes. @internal */
+export function jsonOptionsOf<T>(serde: Serde<T>): JsonSerdeOptions<T> | undefined {
+  return jsonOptions.get(serde) as JsonSerdeOptions<T> | undefined;
 }
 
 /** 4 bytes, big-endian (`IntegerSerializer`). */

@@ -1,4 +1,5 @@
 import { getOrPut } from '../../../base/collections.ts';
+import { warnOnce } from '../../../base/unknown-options.ts';
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { BrokerError, isKafkaError, isRetriable, OffsetOutOfRangeError } from '../common/kafka-error.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
@@ -12,6 +13,7 @@ import { validatePositions } from './validate-positions.ts';
 
 /** Prevents a busy loop when an error is repeated and the backoff is 0. */
 const MIN_REPEAT_MS = 100;
+const RESET_TARGETS = { earliest: 'the first remaining record', latest: 'the end' };
 
 export type OffsetSource = Pick<CommittedOffsets, 'fetchOnce'>;
 
@@ -25,6 +27,8 @@ export class Positions {
   private readonly committed: OffsetSource | undefined;
   /** Partitions that are being looked up. */
   private readonly inFlight = new Set<AssignedPartition>();
+  /** The value of `jumps` at which a partition was reset because it had no committed offset. */
+  private readonly uncommitted = new WeakMap<AssignedPartition, number>();
 
   /** `committed` is undefined for a consumer without a group. */
   constructor(context: ConsumerContext, fetcher: Fetcher, committed: OffsetSource | undefined) {
@@ -173,12 +177,14 @@ export class Positions {
         partition.leaderEpoch = -1;
         partition.committed = known.offset;
         partition.committedMetadata = known.metadata;
-      } else
+      } else {
         this.resetByPolicy(
           partition,
           'the group has no committed offset',
           () => partition.phase !== 'unknown',
         );
+        this.uncommitted.set(partition, partition.jumps);
+      }
     }
     this.failed(failures);
   }
@@ -203,6 +209,7 @@ export class Positions {
     for (const { offset, leaderEpoch, ...place } of found) {
       const one = subscription.find(place);
       if (one === undefined || one.phase !== 'resetting' || one.jumps !== jumps.get(one)) continue;
+      if (offset > 0 && this.uncommitted.get(one) === one.jumps) this.warnOfDefaultStart(one);
       if (offset >= 0) one.jump(offset, leaderEpoch);
       else if (one.resetTo === 'latest') backOff(cluster, one);
       // No record is that recent, so start at the end.
@@ -219,12 +226,32 @@ export class Positions {
   private leaveRange(partition: AssignedPartition): void {
     const { position, seeks } = partition;
     partition.outOfRange = false;
-    this.context.onOutOfRange?.(partition);
+    this.warnOfReset(partition);
     this.resetByPolicy(
       partition,
       `offset ${position} is out of range`,
       () => partition.seeks !== seeks || partition.position !== position,
       position,
+    );
+  }
+
+  /** Each reset is another gap, so each is reported. */
+  private warnOfReset(partition: AssignedPartition): void {
+    const policy = this.policyOf(partition);
+    if (policy === 'none') return;
+    const target =
+      typeof policy === 'string' ? RESET_TARGETS[policy] : 'the position that auto.offset.reset selects';
+    const warning = `offset ${partition.position} is not in the log of ${partition}, usually because records were deleted before they were read: skipping to ${target}. Set the topic's retention above the longest lag or downtime`;
+    if (this.context.onOutOfRange === undefined) this.context.cluster.env.log.warn(warning);
+    else this.context.onOutOfRange(partition, warning);
+  }
+
+  private warnOfDefaultStart({ topic }: AssignedPartition): void {
+    const { cluster, settings, resetPolicyOf } = this.context;
+    if (!settings.isDefaultReset || settings.groupId === undefined || resetPolicyOf !== undefined) return;
+    warnOnce(
+      cluster.env.log,
+      `group ${settings.groupId} has no committed offset for a partition of ${topic}, and skips any records that it already has: set autoOffsetReset to 'earliest' to read them, or to 'latest' to accept this`,
     );
   }
 

@@ -1,4 +1,5 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
+import type { Log } from '../../../env/log.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { KafkaError } from '../common/kafka-error.ts';
@@ -56,11 +57,16 @@ export function readAcquired<K, V>(
   bytes: Buffer,
   ranges: readonly AcquiredRange[],
   rules: SyncRules<K, V> & { readonly checkCrcs: boolean },
+  log?: Log,
 ): AcquiredRecords<K, V> {
-  const make = recordFactory<K, V>(partition.topic, {
-    ...rules,
-    onUnparsable: sharePolicy(rules.onUnparsable),
-  });
+  const make = recordFactory<K, V>(
+    partition.topic,
+    {
+      ...rules,
+      onUnparsable: sharePolicy(rules.onUnparsable),
+    },
+    log,
+  );
   return readAcquiredBy(partition, bytes, ranges, { make, checkCrcs: rules.checkCrcs });
 }
 

@@ -202,6 +202,9 @@ export class PartitionFetchers {
   private take(partitions: Set<OwnedPartition>, owned: OwnedPartition, response: PartitionResponse): void {
     const { errorCode } = response;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      this.context.env.log.warn(
+        `offset ${owned.fetchOffset} is not in the log of ${owned.topic}-${owned.partition}, usually because records were deleted before they were read: skipping to the position that autoOffsetReset selects`,
+      );
       owned.fetchOffset = undefined;
       return;
     }

@@ -159,6 +159,8 @@ export interface ConsumerSettings<K, V> {
   readonly valueDeserializer: Deserializer<V> | AsyncDeserializer<V>;
   readonly onUnparsable: UnparsablePolicy;
   readonly autoOffsetReset: OffsetReset;
+  /** @internal The application has not chosen `autoOffsetReset`. */
+  readonly isDefaultReset?: boolean;
   readonly enableAutoCommit: boolean;
   readonly autoCommitIntervalMs: number;
   readonly isolationLevel: IsolationLevel;
@@ -200,6 +202,7 @@ export function consumerSettings<K, V>(
     valueDeserializer: options.valueDeserializer ?? (bytesSerde as Deserializer<unknown> as Deserializer<V>),
     onUnparsable: policyOf(log, options.onUnparsable),
     autoOffsetReset: checkReset(options.autoOffsetReset ?? 'latest'),
+    isDefaultReset: options.autoOffsetReset === undefined,
     enableAutoCommit: options.enableAutoCommit ?? groupId !== undefined,
     autoCommitIntervalMs: atLeast('autoCommitIntervalMs', 0, options.autoCommitIntervalMs ?? 5000),
     isolationLevel: wordOf(log, ISOLATION_LEVEL, options.isolationLevel),

@@ -25,8 +25,8 @@ export interface ConsumerContext {
   refreshMetadata(): void;
   /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
   resetPolicyOf?(topic: string): OffsetReset;
-  /** @internal The position is about to be reset, because the log does not have it. */
-  onOutOfRange?(partition: TopicPartition): void;
+  /** @internal The position is about to be reset, because the log does not have it. Replaces logging `warning`. */
+  onOutOfRange?(partition: TopicPartition, warning: string): void;
   /**
    * @internal Called when the log was truncated below the position. `endOffset` is the truncation offset, if
    * known.

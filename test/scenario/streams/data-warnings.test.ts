@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { jsonSerde, stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { Streams, topic, topology } from '../../../src/streams/index.ts';
+import { recordedLog } from '../../support/recorded-log.ts';
+import { CONNECTION, withBroker } from '../../support/streams/one-broker.ts';
+
+for (const [subject, isRekeyed, isDefault, count] of [
+  ['a rekeyed stream and a table of another partitioner', true, false, 1],
+  ['a rekeyed stream and a table of the default partitioner', true, true, 0],
+  ['inputs that share another partitioner', false, false, 0],
+] as const)
+  withBroker(`a join of ${subject} has ${count} partitioner warnings`, async ({ env, admin, producer }) => {
+    await admin.createTopics(['left', 'right', 'joined'].map((name) => ({ name, partitions: 3 })));
+    for (const name of ['left', 'right'])
+      await producer.sendMany(
+        Array.from({ length: 20 }, (_, i) => ({
+          topic: name,
+          key: `k${i}`,
+          value: '9007199254740993',
+          ...(!isDefault && { partition: i % 3 }),
+        })),
+      );
+    const of = (name: string) => topic(name, { key: text, value: jsonSerde() });
+    const joining = topology((from) => {
+      const left = from.stream(of('left'));
+      const table = from.table(of('right'));
+      if (isRekeyed)
+        left
+          .rekey(({ key }) => key, { name: 'moved', key: text })
+          .join(table, () => 1)
+          .to(of('joined'));
+      else left.join(table, () => 1).to(of('joined'));
+    });
+    const warnings: string[] = [];
+    const app = new Streams({ ...env, log: recordedLog(warnings) }, joining, {
+      ...CONNECTION,
+      applicationId: 'app',
+    });
+    await Promise.all([app.run(), app.caughtUp().then(() => app.stop())]);
+    const linesWith = (word: string) => warnings.filter((line) => line.includes(word)).length;
+    assert.deepEqual(
+      [linesWith('partitioner'), linesWith('keys of right'), linesWith('bigints')],
+      [count, count, 2],
+    );
+  });
+
+withBroker(
+  'a consumer warns once of a default that skips or rounds data',
+  async ({ env, admin, producer }) => {
+    await admin.createTopics(['exact', 'rounded', 'empty'].map((name) => ({ name, partitions: 1 })));
+    await producer.send({
+      topic: 'exact',
+      value: '[9007199254740991,100000000000000000,"id: 9007199254740993",0.9007199254740993]',
+    });
+    await producer.sendMany(Array(2).fill({ topic: 'rounded', value: '{"id": -9007199254740993}' }));
+    for (const [name, options, bigints, expected] of [
+      ['rounded', { autoOffsetReset: 'earliest' }, undefined, /^.*JSON value in rounded.*$/],
+      ['rounded', { autoOffsetReset: 'earliest' }, false, /^$/],
+      ['exact', { autoOffsetReset: 'earliest' }, undefined, /^$/],
+      ['exact', { groupId: 'a' }, undefined, /^.*group a has no committed offset.*$/],
+      ['exact', { groupId: 'b', autoOffsetReset: 'latest' }, undefined, /^$/],
+      ['empty', { groupId: 'c' }, undefined, /^$/],
+    ] as const) {
+      const warnings: string[] = [];
+      const consumer = new Consumer(
+        { ...env, log: recordedLog(warnings) },
+        { ...CONNECTION, ...options, valueDeserializer: jsonSerde({ bigints }) },
+      );
+      consumer.assign([{ topic: name, partition: 0 }]);
+      await consumer.poll({ timeoutMs: 5000 });
+      await consumer.close();
+      assert.match(warnings.join('\n'), expected);
+    }
+  },
+);
