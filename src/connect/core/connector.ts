@@ -61,6 +61,8 @@ export interface SourceMonitor {
 
 /** What a sink that stores offsets in its target needs to know about a partition. It is kept with the committed offset. */
 export interface SinkCheckpoint {
+  /** @internal Records before this one were deleted before the task could read them. */
+  readonly followsGap?: boolean;
   readonly cluster: string;
   readonly group: string;
   /** Changes when a user changes or resets the offset, or the topic is recreated. An offset stored with another epoch is void. */

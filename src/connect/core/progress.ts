@@ -26,6 +26,8 @@ export interface TaskProgress extends Progress {
   setProblems(problems: ReadonlyMap<string, string>): void;
   /** Replaces the task's warnings, which the log and the connector's status show. They are not errors. Those of other subjects stay. */
   setWarnings?(warnings: readonly string[], subject?: string): void;
+  /** @internal A log whose latest warnings also stay in the status until the task restarts. */
+  readonly statusLog?: Pick<Log, 'warn'>;
 }
 
 /** Times are milliseconds since the epoch. Counts begin when the task starts on a worker. */
@@ -82,6 +84,15 @@ const LOG_INTERVAL_MS = 10_000;
 export class ProgressTracker implements TaskProgress {
   /** Called after `setProblems`, with a text for the trace. */
   onProblems: ((summary: string | undefined) => void) | undefined;
+  /** @internal */
+  readonly statusLog = {
+    warn: (warning: string): void => {
+      const text = this.textOf(warning);
+      this.log.warn(text);
+      this.logged = [text, ...this.logged].slice(0, MAX_WARNINGS);
+    },
+  };
+  private logged: readonly string[] = [];
   private readonly clock: Clock;
   private readonly log: Log;
   private readonly redact: (text: string) => string;
@@ -164,7 +175,7 @@ export class ProgressTracker implements TaskProgress {
       })
       .sort(byUrgency);
     const lags = resources.flatMap(({ lag }) => lag ?? []);
-    const warnings = [...this.warnings.values()].flat().slice(0, MAX_WARNINGS);
+    const warnings = [...this.warnings.values(), this.logged].flat().slice(0, MAX_WARNINGS);
     return {
       ...this.task,
       lag: this.task.lag ?? (lags.length === 0 ? null : lags.reduce((sum, lag) => sum + lag)),

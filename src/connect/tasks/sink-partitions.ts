@@ -1,5 +1,7 @@
 import type { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import { Handlers } from '../../clients/kafka/handlers/handlers.ts';
 import type { SinkCheckpoint } from '../core/connector.ts';
+import { warningOnce } from '../core/warnings.ts';
 import type { RecreatedTopics } from './recreated-topics.ts';
 import type { RetainedNames } from './retained-names.ts';
 import { retryDelayMs, type Session } from './session.ts';
@@ -20,12 +22,18 @@ export class SinkPartitions {
   private readonly retained: RetainedNames;
   private readonly recreated: RecreatedTopics;
   private readonly waiting = new Map<string, Waiting>();
+  /** The partitions whose position was reset since the task last stored an offset. */
+  private readonly gaps = new Set<string>();
 
   constructor(session: Session, consumer: Consumer, retained: RetainedNames, recreated: RecreatedTopics) {
     this.session = session;
     this.consumer = consumer;
     this.retained = retained;
     this.recreated = recreated;
+    Handlers.of(consumer).feed.context.onOutOfRange = (place, warning) => {
+      this.gaps.add(partitionKey(place));
+      warningOnce(session.context)(`${warning}. A copy of a table needs a new snapshot`);
+    };
   }
 
   checkpoint(first: Place): SinkCheckpoint {
@@ -44,8 +52,10 @@ export class SinkPartitions {
       group: sinkGroupId(context),
       epoch: epoch.id,
       stored: epoch.stored,
+      followsGap: this.gaps.has(partitionKey(first)),
       setStored: (offset) => {
         epoch.stored = offset;
+        this.gaps.delete(partitionKey(first));
       },
     };
   }
@@ -87,7 +97,10 @@ export class SinkPartitions {
   }
 
   forget(partitions: readonly Omit<Place, 'offset'>[]): void {
-    for (const one of partitions) this.waiting.delete(partitionKey(one));
+    for (const one of partitions) {
+      this.waiting.delete(partitionKey(one));
+      this.gaps.delete(partitionKey(one));
+    }
     this.retained.forget(partitions);
   }
 

@@ -76,7 +76,10 @@ async function readToEnd(
   });
   try {
     consumer.assign(behind);
-    for (const end of behind) consumer.seek(end, positions.get(end.partition) ?? 0);
+    for (const end of behind) {
+      const position = positions.get(end.partition);
+      if (position !== undefined) consumer.seek(end, position);
+    }
     for await (const read of readUntil(consumer, behind, {
       stallTimeoutMs: NO_PROGRESS_TIMEOUT_MS,
       signal,

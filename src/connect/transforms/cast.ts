@@ -21,14 +21,15 @@ import {
 import { required } from '../core/config.ts';
 import { DataError } from '../core/errors.ts';
 import { DECIMAL, type Schema } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import {
   type Conversion,
   convertFields,
   convertWhole,
   keyAndValue,
+  nullReplacer,
   REPLACE_NULL,
   unlessNull,
-  warningOnce,
 } from './parts.ts';
 
 const TARGETS = ['int8', 'int16', 'int32', 'int64', 'float32', 'float64', 'boolean', 'string'] as const;
@@ -123,7 +124,7 @@ export const Cast = keyAndValue({
       if (field === undefined) return unlessNull(convertWhole(conversion));
       conversions.set(field, conversion);
     }
-    return unlessNull(convertFields(conversions, replaceNullWithDefault));
+    return unlessNull(convertFields(conversions, nullReplacer(replaceNullWithDefault, context)));
   },
 });
 
@@ -155,11 +156,16 @@ export const MaskField = keyAndValue({
     }),
     ...REPLACE_NULL,
   },
-  create({ fields, replacement, replaceNullWithDefault }) {
+  create({ fields, replacement, replaceNullWithDefault }, context) {
     const mask: Conversion = {
       schema: (schema) => schema,
       value: (schema, value) => masked(schema, value, replacement),
     };
-    return unlessNull(convertFields(new Map(fields.map((name) => [name, mask])), replaceNullWithDefault));
+    return unlessNull(
+      convertFields(
+        new Map(fields.map((name) => [name, mask])),
+        nullReplacer(replaceNullWithDefault, context),
+      ),
+    );
   },
 });

@@ -1,17 +1,20 @@
 /** The transforms that select, rename, add and nest fields, or rename their schema. */
 import { int, list, string } from '../../base/config-keys/config-def.ts';
 import { oneOfAnyCase } from '../../base/config-keys/validators.ts';
+import { shortened } from '../../base/text.ts';
 import { put } from '../../formats/common/definitions.ts';
-import { fieldValue, isNull, isStruct, member, type Struct, TIMESTAMP_SCHEMA } from '../converters/values.ts';
+import { isNull, isStruct, member, type Struct, TIMESTAMP_SCHEMA } from '../converters/values.ts';
 import { required } from '../core/config.ts';
 import { DataError } from '../core/errors.ts';
 import { transform } from '../core/plugin.ts';
 import type { ConnectRecord, Field, Schema, SinkRecord } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import {
   copyOf,
   fieldNamed,
   fieldsOf,
   keyAndValue,
+  nullReplacer,
   objectOf,
   perSchema,
   REPLACE_NULL,
@@ -36,15 +39,13 @@ export const ExtractField = keyAndValue({
     }),
     ...REPLACE_NULL,
   },
-  create({ field, fieldSyntaxVersion, replaceNullWithDefault }) {
+  create({ field, fieldSyntaxVersion, replaceNullWithDefault }, context) {
+    const replaceNull = nullReplacer(replaceNullWithDefault, context);
     const steps = fieldSyntaxVersion.toUpperCase() === 'V2' ? stepsOf(field) : [field];
     return (schema, value) => {
       for (const step of steps) {
         const found = schema && fieldNamed(schema, step);
-        if (value !== null)
-          value = found
-            ? fieldValue(objectOf(value), found, replaceNullWithDefault)
-            : member(objectOf(value), step);
+        if (value !== null) value = member(objectOf(value), step) ?? (found ? replaceNull(found) : null);
         schema = found?.schema;
       }
       return { schema, value };
@@ -75,12 +76,13 @@ export const ReplaceField = keyAndValue({
     renames
       .filter((pair) => !/^[^:]+:[^:]+$/.test(pair))
       .map((pair) => ({ key: 'renames', message: `Invalid rename "${pair}": write it as old:new.` })),
-  create(config) {
+  create(config, context) {
     const excluded = new Set([...config.exclude, ...config.blacklist]);
     const included = new Set([...config.include, ...config.whitelist]);
     const renames = new Map(config.renames.map((pair) => pair.split(':') as [string, string]));
     const isKept = (name: string): boolean =>
       !excluded.has(name) && (included.size === 0 || included.has(name));
+    const replaceNull = nullReplacer(config.replaceNullWithDefault, context, isKept);
     const replaced = perSchema((schema) => {
       const kept = fieldsOf(schema).filter(({ name }) => isKept(name));
       return structLike(
@@ -89,7 +91,7 @@ export const ReplaceField = keyAndValue({
       );
     });
     return unlessNull((schema, value) => {
-      const old = copyOf(schema, value, config.replaceNullWithDefault);
+      const old = copyOf(schema, value, replaceNull);
       const result = {};
       for (const name of Object.keys(old))
         if (isKept(name)) put(result, renames.get(name) ?? name, old[name]);
@@ -127,7 +129,7 @@ export const InsertField = keyAndValue({
       ? [{ key: 'static.field', message }]
       : [];
   },
-  create(config) {
+  create(config, context) {
     const insertion = (spec: string | null, schema: Schema, from: (record: ConnectRecord) => unknown) =>
       spec === null
         ? []
@@ -140,9 +142,10 @@ export const InsertField = keyAndValue({
       ...insertion(config.staticField, { type: 'string' }, () => config.staticValue),
     ];
     const added = insertions.map(({ name, schema }) => ({ name, schema }));
+    const replaceNull = nullReplacer(config.replaceNullWithDefault, context);
     const extended = perSchema((schema) => structLike(schema, [...fieldsOf(schema), ...added]));
     return unlessNull((schema, value, record) => {
-      const copy = copyOf(schema, value, config.replaceNullWithDefault);
+      const copy = copyOf(schema, value, replaceNull);
       for (const { name, from } of insertions) {
         const inserted = from(record) ?? null;
         if (inserted !== null || schema !== undefined) put(copy, name, inserted);
@@ -155,7 +158,8 @@ export const InsertField = keyAndValue({
 export const Flatten = keyAndValue({
   name: 'Flatten',
   config: { delimiter: string('.', { doc: 'Joins the names of nested fields.' }) },
-  create({ delimiter }) {
+  create({ delimiter }, context) {
+    const warn = warningOnce(context);
     const leaves = (schema: Schema, prefix: string): Field[] =>
       fieldsOf(schema).flatMap(({ name, schema: own }) => {
         const inherited = isStruct(schema.default) ? member(schema.default, name) : null;
@@ -175,6 +179,10 @@ export const Flatten = keyAndValue({
         schema?.fields ?? Object.keys(struct ?? {}).map((name) => ({ name }));
       for (const { name, schema: of } of fields) {
         const item = struct === undefined ? null : (member(struct, name) ?? of?.default ?? null);
+        if (struct && of?.optional && !isNull(of.default) && isNull(member(struct, name)))
+          warn(
+            `Flatten gives the field ${shortened(prefix + name)} its default in place of null. To keep null, remove the default from the schema.`,
+          );
         if (of === undefined ? isStruct(item) : of.type === 'struct')
           add(result, prefix + name + delimiter, of, item);
         else put(result, prefix + name, item);
@@ -199,7 +207,8 @@ export const SetSchemaMetadata = keyAndValue({
     (schemaName ?? schemaVersion) === null
       ? [{ key: 'schema.name', message: 'Set schema.name or schema.version.' }]
       : [],
-  create({ schemaName, schemaVersion, replaceNullWithDefault }) {
+  create({ schemaName, schemaVersion, replaceNullWithDefault }, context) {
+    const replaceNull = nullReplacer(replaceNullWithDefault, context);
     const renamed = perSchema((schema) => ({
       ...schema,
       name: schemaName ?? schema.name,
@@ -215,7 +224,7 @@ export const SetSchemaMetadata = keyAndValue({
       const hasFields = schema.type === 'struct' && value !== null;
       return {
         schema: renamed(schema),
-        value: hasFields ? copyOf(schema, value, replaceNullWithDefault) : value,
+        value: hasFields ? copyOf(schema, value, replaceNull) : value,
       };
     };
   },
@@ -227,7 +236,8 @@ export const ValueToKey = transform({
     fields: required(list(null, { doc: 'The fields of the value that form the key.' })),
     ...REPLACE_NULL,
   },
-  create({ fields, replaceNullWithDefault }) {
+  create({ fields, replaceNullWithDefault }, context) {
+    const replaceNull = nullReplacer(replaceNullWithDefault, context);
     const keySchemaOf = perSchema((schema) =>
       structLike(
         {},
@@ -238,7 +248,7 @@ export const ValueToKey = transform({
       const value = objectOf(record.value);
       const keySchema = record.valueSchema && keySchemaOf(record.valueSchema);
       const key = keySchema
-        ? copyOf(keySchema, value, replaceNullWithDefault)
+        ? copyOf(keySchema, value, replaceNull)
         : Object.fromEntries(fields.map((name) => [name, member(value, name)]));
       return { ...record, keySchema, key };
     };

@@ -8,9 +8,10 @@ import { isInteger, isNull, isStruct, member, mismatch, type Struct } from '../c
 import { DataError } from '../core/errors.ts';
 import { type PluginContext, transform } from '../core/plugin.ts';
 import { type Schema, type SchemaAndValue, TIMESTAMP } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import { isEnvelope } from './envelope.ts';
 import { payloadExpander } from './json-payload.ts';
-import { fieldNamed, fieldsOf, perSchema, structLike, warningOnce } from './parts.ts';
+import { fieldNamed, fieldsOf, perSchema, structLike } from './parts.ts';
 import { renaming, renamingProblems } from './renaming.ts';
 
 const PLACEMENT = 'table.fields.additional.placement';

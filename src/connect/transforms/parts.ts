@@ -1,11 +1,13 @@
 /** What the transforms with a `$Key` and a `$Value` variant share. */
 import { getOrPut } from '../../base/collections.ts';
 import { bool, type ConfigDefs, type ConfigValues } from '../../base/config-keys/config-def.ts';
+import { shortened } from '../../base/text.ts';
 import { put } from '../../formats/common/definitions.ts';
-import { fieldValue, isNull, isStruct, mismatch, type Struct } from '../converters/values.ts';
+import { isNull, isStruct, member, mismatch, type Struct } from '../converters/values.ts';
 import { DataError } from '../core/errors.ts';
 import { type PluginBase, type PluginContext, type TransformPlugin, transform } from '../core/plugin.ts';
 import type { ConnectRecord, Field, Schema, SchemaAndValue } from '../core/record.ts';
+import { warnOfDefault } from '../core/warnings.ts';
 
 export const REPLACE_NULL = {
   'replace.null.with.default': bool(true, { doc: "Replaces null with the field's default, if it has one." }),
@@ -43,13 +45,28 @@ export function keyAndValue<D extends ConfigDefs>(
   return { Key: variant('Key'), Value: variant('Value') };
 }
 
-/** Logs each text once, so that a warning about the data does not repeat for every record. */
-export function warningOnce({ log }: PluginContext): (text: string) => void {
-  const logged = new Set<string>();
-  return (text) => {
-    if (logged.has(text)) return;
-    logged.add(text);
-    log.warn(text);
+/** Returns the value for a field that is null. */
+type NullReplacer = (field: Field) => unknown;
+
+/** Applies `replace.null.with.default`. `isKept` selects the fields that the transform's result has. */
+export function nullReplacer(
+  usesDefaults: boolean,
+  context: PluginContext,
+  isKept = (_name: string): boolean => true,
+): NullReplacer {
+  const seen = new WeakSet<Field>();
+  return (field) => {
+    const { name, schema } = field;
+    if (!usesDefaults || isNull(schema.default)) return null;
+    if (schema.optional && !seen.has(field) && isKept(name)) {
+      seen.add(field);
+      warnOfDefault(
+        context,
+        'replace.null.with.default',
+        `A transform gives the field ${shortened(name)} its default in place of null. Set the transform's replace.null.with.default to false to keep null, or to true to accept this.`,
+      );
+    }
+    return schema.default;
   };
 }
 
@@ -97,11 +114,12 @@ export function structLike(
 }
 
 /** Returns a copy that the caller may change. */
-export function copyOf(schema: Schema | undefined, value: unknown, useDefaults: boolean): Struct {
+export function copyOf(schema: Schema | undefined, value: unknown, replaceNull: NullReplacer): Struct {
   const struct = objectOf(value);
   if (isNull(schema)) return { ...struct };
   const copy = {};
-  for (const field of fieldsOf(schema)) put(copy, field.name, fieldValue(struct, field, useDefaults));
+  for (const field of fieldsOf(schema))
+    put(copy, field.name, member(struct, field.name) ?? replaceNull(field));
   return copy;
 }
 
@@ -119,12 +137,15 @@ export function convertWhole(conversion: Conversion): Change {
   });
 }
 
-export function convertFields(conversions: ReadonlyMap<string, Conversion>, useDefaults: boolean): Change {
+export function convertFields(
+  conversions: ReadonlyMap<string, Conversion>,
+  replaceNull: NullReplacer,
+): Change {
   const schemasOf = perSchema(
     (schema) => new Map(fieldsOf(schema).map((field) => [field.name, field.schema])),
   );
   const convert = (schema: Schema | undefined, value: unknown): Struct => {
-    const copy = copyOf(schema, value, useDefaults);
+    const copy = copyOf(schema, value, replaceNull);
     for (const [name, conversion] of conversions) {
       const old = Object.hasOwn(copy, name) ? copy[name] : null;
       try {

@@ -10,6 +10,7 @@ import {
   fieldNamed,
   fieldsOf,
   keyAndValue,
+  nullReplacer,
   perSchema,
   REPLACE_NULL,
   structLike,
@@ -44,7 +45,12 @@ export const HeaderFrom = keyAndValue({
     fields.length === headers.length
       ? []
       : [{ key: 'headers', message: 'Name one header for each entry of fields.' }],
-  create({ fields, headers: names, operation, replaceNullWithDefault }) {
+  create({ fields, headers: names, operation, replaceNullWithDefault }, context) {
+    const replaceNull = nullReplacer(
+      replaceNullWithDefault,
+      context,
+      (name) => operation === 'move' || fields.includes(name),
+    );
     const remaining = perSchema((schema) =>
       structLike(
         schema,
@@ -52,7 +58,7 @@ export const HeaderFrom = keyAndValue({
       ),
     );
     return unlessNull((schema, value, record) => {
-      const copy = copyOf(schema, value, replaceNullWithDefault);
+      const copy = copyOf(schema, value, replaceNull);
       const added = fields.map((field, at) => ({
         key: names[at] ?? field,
         schema: schema && fieldNamed(schema, field).schema,

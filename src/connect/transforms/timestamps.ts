@@ -17,14 +17,15 @@ import { required } from '../core/config.ts';
 import { DataError } from '../core/errors.ts';
 import { transform } from '../core/plugin.ts';
 import type { Schema } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import { dateParser, patternProblems, patternWarnings } from './date-format.ts';
 import {
   type Conversion,
   convertFields,
   convertWhole,
   keyAndValue,
+  nullReplacer,
   REPLACE_NULL,
-  warningOnce,
 } from './parts.ts';
 
 const SCHEMAS: Readonly<Record<string, Schema>> = {
@@ -97,7 +98,7 @@ export const TimestampConverter = keyAndValue({
     };
     return field === ''
       ? convertWhole(conversion)
-      : convertFields(new Map([[field, conversion]]), replaceNullWithDefault);
+      : convertFields(new Map([[field, conversion]]), nullReplacer(replaceNullWithDefault, context));
   },
 });
 

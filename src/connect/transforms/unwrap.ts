@@ -6,8 +6,9 @@ import { isNull, isStruct, member, type Struct } from '../converters/values.ts';
 import type { ConfigProblem, Settings } from '../core/config.ts';
 import { type TransformPlugin, transform } from '../core/plugin.ts';
 import type { ConnectRecord, Header, Schema } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import { isEnvelope } from './envelope.ts';
-import { copyOf, fieldNamed, fieldsOf, perSchema, REPLACE_NULL, structLike } from './parts.ts';
+import { copyOf, fieldNamed, fieldsOf, nullReplacer, perSchema, REPLACE_NULL, structLike } from './parts.ts';
 
 const MODE = 'delete.tombstone.handling.mode';
 /** Debezium 3.1 is the last version that has these keys. */
@@ -108,11 +109,13 @@ const unwrap = (name: string): TransformPlugin =>
         ...(dropsDeletes ? [{ key: 'drop.tombstones', message }] : []),
       ];
     },
-    create(config, { settings }) {
-      const isOld = usesOldDeleteKeys(name, settings);
+    create(config, context) {
+      const warn = warningOnce(context);
+      const isOld = usesOldDeleteKeys(name, context.settings);
       const mode = isOld ? config.deleteHandlingMode.toLowerCase() : config.deleteTombstoneHandlingMode;
       const keepsTombstones = isOld ? !config.dropTombstones : mode === 'rewrite-with-tombstone';
       const rewrites = mode.startsWith('rewrite');
+      const replaceNull = nullReplacer(rewrites && config.replaceNullWithDefault, context);
       const fields: Reference[] =
         config.addFields.length > 0
           ? config.addFields.map((spec) => referenceOf(spec, config.addFieldsPrefix))
@@ -153,6 +156,10 @@ const unwrap = (name: string): TransformPlugin =>
         if (!isEnvelope(valueSchema, envelope)) return record;
         const row = envelope.after ?? envelope.before;
         const isDelete = isNull(envelope.after);
+        if (envelope.op === 't')
+          warn(
+            `${name} drops the truncate events of ${record.topic}, so copies keep their rows. Give the sink whole change events, or set skipped.operations=t on the source to accept this.`,
+          );
         // A truncate event has no row.
         if (!isStruct(row) || (isDelete && mode === 'drop')) return null;
         const plan = valueSchema && planOf(valueSchema);
@@ -166,7 +173,7 @@ const unwrap = (name: string): TransformPlugin =>
         // Without a schema, every converter writes a real tombstone. Debezium's `tombstone` mode keeps the schema.
         if (isDelete && !rewrites)
           return withHeaders({ ...record, topic, valueSchema: undefined, value: null }, added);
-        const value = copyOf(plan?.row, row, rewrites && config.replaceNullWithDefault);
+        const value = copyOf(plan?.row, row, replaceNull);
         if (rewrites) value[DELETED] = String(isDelete);
         for (const reference of plan?.added ?? fields)
           put(value, reference.name, valueAt(envelope, reference));

@@ -180,3 +180,20 @@ describe('a sink with large records', () => {
       assert.deepEqual(letters.sort(), ['data-0@0  5000', 'null y undefined']);
     });
 });
+
+withTasks("a sink's status names deleted records and ignored tombstones", async (bench) => {
+  await endpoint(bench, () => 200);
+  await send(bench, numbers(1));
+  const first = bench.start(bench.host([httpSink]), HTTP);
+  await bench.until(async () => (await committed(bench)) === 1);
+  await first.stop();
+  await send(bench, numbers(2));
+  await bench.producer.send({ topic: 'data', value: null });
+  await bench.admin.deleteRecords([{ topic: 'data', partition: 0, beforeOffset: 3 }]);
+  const second = bench.start(bench.host([httpSink]), HTTP);
+  await bench.until(async () => (await committed(bench)) === 4);
+  assert.match(
+    `${second.progressReport().warnings}`,
+    /Tombstones in data .*offset 1 is not in the log of data-0/,
+  );
+});

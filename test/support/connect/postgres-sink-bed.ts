@@ -44,6 +44,7 @@ export class SinkBed {
   readonly timers = new Set<() => void>();
   nowMs = 0;
   logStart = 0;
+  followsGap = false;
   /** What the last `put` has asked of the worker, such as `postpone t-0@3: ERROR`, `reject 3: ERROR` or `commit`. */
   calls: string[] = [];
   onCommit: (() => void) | undefined;
@@ -62,7 +63,14 @@ export class SinkBed {
       const setStored = (offset: number) => {
         epoch.stored = offset;
       };
-      return { cluster: 'k', group: 'g', epoch: epoch.id, stored: epoch.stored, setStored };
+      return {
+        cluster: 'k',
+        group: 'g',
+        epoch: epoch.id,
+        stored: epoch.stored,
+        followsGap: this.followsGap,
+        setStored,
+      };
     },
     startOffset: async () => this.logStart,
     commit: async () => {

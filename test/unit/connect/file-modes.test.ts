@@ -5,12 +5,14 @@ import { fileSource } from '../../../src/connect/connectors/file/file-source.ts'
 import type { Settings } from '../../../src/connect/core/config.ts';
 import { openSourceTest, type SourceTest } from '../../../src/connect/testing/test-connector.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { recordedLog } from '../../support/recorded-log.ts';
 
 class Bed {
   readonly sim = new Simulation({ seed: 1 });
   readonly env = this.sim.host('worker').env;
   readonly errors = new Map<string, string>();
   skipped = 0;
+  readonly warnings: string[] = [];
 
   append(path: string, text: string): void {
     this.env.disk.makeDirectory('/in');
@@ -32,7 +34,12 @@ class Bed {
       return path;
     };
     const open: typeof fileSource.open = (config, context) =>
-      fileSource.open(config, { ...context, resolvePath, progress: { of } as never });
+      fileSource.open(config, {
+        ...context,
+        log: recordedLog(this.warnings),
+        resolvePath,
+        progress: { of } as never,
+      });
     return openSourceTest(this.env, { ...fileSource, open }, { topic: 't', ...settings });
   }
 
@@ -200,4 +207,38 @@ test('imports the last row of a new CSV file with an old name and no last line b
   await bed.read(source);
   bed.append('/in/a', 'n\n2\n3');
   assert.deepEqual([...(await bed.read(source)), ...(await bed.read(source))], [{ n: '2' }, { n: '3' }]);
+});
+
+test('names a new file that differs from the imported one only in its middle', async (bed) => {
+  const content = (price: number) => `price\n${'1\n'.repeat(600)}${price}\n${'1\n'.repeat(600)}`;
+  bed.append('/in/a', content(1));
+  const source = await bed.source({ file: '/in', format: 'CSV', mode: 'Import' });
+  assert.deepEqual([(await bed.read(source))[0], bed.warnings.length], [{ price: '1' }, 0]);
+  bed.append('/in/a.tmp', content(2));
+  bed.env.disk.rename('/in/a.tmp', '/in/a');
+  assert.deepEqual([await bed.read(source), bed.warnings.length], [[], 1]);
+  assert.match(bed.warnings.join(), /in.a was modified .* not read again/);
+});
+
+test('skips the NULs that copytruncate leaves, also after a restart', async (bed) => {
+  const file = '/in/app.log';
+  bed.append(file, 'first\n');
+  const source = await bed.source({ file });
+  assert.deepEqual(await bed.read(source), ['first']);
+  bed.env.disk.rename(file, `${file}.1`);
+  bed.append(file, `${'\0'.repeat(1_100_000)}second\n`);
+  assert.deepEqual(await bed.read(source), ['second']);
+  await source.restart();
+  bed.append(file, 'third\n');
+  assert.deepEqual(await bed.read(source), ['third']);
+});
+
+test('names mode=follow when an imported log is rotated', async (bed) => {
+  bed.append('/in/app.log', 'first\n');
+  const source = await bed.source({ file: '/in/*.log' });
+  await bed.read(source);
+  bed.env.disk.rename('/in/app.log', '/in/app.log.1');
+  bed.append('/in/app.log', 'second\n');
+  await bed.read(source);
+  assert.match(bed.warnings[0] ?? '', /Cannot import .*mode=follow/);
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { KEYS, problemsOf } from '../../../src/connect/connectors/http/config.ts';
+import { Endpoint } from '../../../src/connect/connectors/http/endpoint.ts';
 import { httpSink } from '../../../src/connect/connectors/http/index.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
+import type { OutgoingRequest } from '../../../src/env/http.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 
 it('the HTTP sink names each setting that is invalid, or missing for its authentication', () => {
@@ -84,3 +86,44 @@ it('the HTTP sink sends the records before one that fails the task', async () =>
   await assert.rejects(async () => task.put(records, new AbortController().signal), /tombstone/);
   assert.equal(sent, 1);
 });
+
+for (const [accepted, expected] of [
+  ['id:a+b', ['id:a+b', 'id:a+b']],
+  ['id:a%2Bb', ['id:a+b', 'id:a%2Bb', 'id:a%2Bb']],
+] as const)
+  it(`the HTTP sink replaces an expiring token from a server that accepts ${accepted}`, async () => {
+    const { env } = new Simulation({ seed: 1 }).host('worker');
+    const logins: string[] = [];
+    let nowMs = 0;
+    const send = async ({ url, headers }: OutgoingRequest) => {
+      const credentials = headers?.authorization?.split(' ')[1] ?? '';
+      const response = {
+        headers: new Map(),
+        body: Buffer.from(`{"access_token":"${nowMs}","expires_in":60}`),
+      };
+      if (url.pathname !== '/token')
+        return { ...response, status: nowMs - Number(credentials) < 60_000 ? 200 : 403 };
+      logins.push(atob(credentials));
+      return { ...response, status: logins.at(-1) === accepted ? 200 : 401 };
+    };
+    const config = parseConfig(KEYS, {
+      'http.api.url': 'http://api/',
+      'auth.type': 'OAUTH2',
+      'oauth2.token.url': 'http://api/token',
+      'oauth2.client.id': 'id',
+      'oauth2.client.secret': 'a+b',
+    });
+    const endpoint = new Endpoint(config, {
+      ...env,
+      clock: { monotonicMs: () => nowMs },
+      http: { agent: () => ({ send }) },
+    } as never);
+    for (nowMs of [0, 30_000, 61_000]) {
+      const { status } = await endpoint.send(
+        { method: 'POST', url: new URL('http://api/'), headers: {}, body: 'a' },
+        new AbortController().signal,
+      );
+      assert.equal(status, 200);
+    }
+    assert.deepEqual(logins, expected);
+  });

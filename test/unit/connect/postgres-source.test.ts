@@ -271,3 +271,56 @@ it('refuses unsupported options and unsafe names by key', () => {
     Object.keys(refused),
   );
 });
+
+function reporting(type: string, settings = {}, omitted: string[] = []) {
+  const warnings: string[] = [];
+  const columns = Object.entries({ id: 'int4', a: type }).map(([name, of]) => ({
+    name,
+    type: { name: of, modifier: -1 },
+    isOptional: true,
+    default: null,
+  }));
+  const config = { ...configOf(settings), warn: (text: string) => void warnings.push(text) };
+  return {
+    warnings,
+    config,
+    events: new TableEvents({ schema: 's', name: 't', columns, key: ['id'], omitted }, config),
+  };
+}
+
+it('the source warns only of values that lose something', () => {
+  for (const [type, whole, lossy] of [
+    ['interval', 'P1DT5M', 'P1M'],
+    ['timetz', '10:00:00+00', '10:00:00+00:30'],
+    ['varbit', '1100', '0011'],
+  ] as const)
+    for (const isReplica of [false, true]) {
+      const { events, warnings } = reporting(type, { 'replica.mode': `${isReplica}` });
+      events.insert({ id: '1', a: whole }, ORIGIN);
+      assert.equal(warnings.length, 0, type);
+      events.insert({ id: '1', a: lossy }, ORIGIN);
+      assert.equal(warnings.length, isReplica ? 0 : 1, type);
+    }
+});
+
+it('the source warns of a generated column unless it is excluded', () => {
+  assert.match(reporting('text', {}, ['g']).warnings.join(), /generated column s.t.g/);
+  assert.deepEqual(reporting('text', { 'column.exclude.list': 's.t.g' }, ['g']).warnings, []);
+});
+
+it("a null in a partition's old row does not replace a large value, and a skipped TRUNCATE is reported", async () => {
+  const { events, config, warnings } = reporting('text');
+  const parse = await pgoutputParser();
+  const entries = [
+    `42 ${'00'.repeat(19)}01`,
+    // The table s.t (id, a) with REPLICA IDENTITY FULL.
+    '52 00000001 7300 7400 66 0002 01 696400 00000017 ffffffff 01 6100 00000019 ffffffff',
+    // An update from (1, null) to (2, unchanged), and a truncation.
+    '55 00000001 4f 0002 74 00000001 31 6e 4e 0002 74 00000001 32 75',
+    '54 00000001 00 00000001',
+  ].map((hex) => ({ lsn: 1n, message: parse(Buffer.from(hex.replaceAll(' ', ''), 'hex')) }));
+  const changes = new Changes(config, { commitLsn: 0n }, async () => events.table, reportsOf(config));
+  const created = (await changes.toEvents(entries, 1)).at(-1)?.value as { after: unknown };
+  assert.deepEqual(created.after, { id: 2, a: '__debezium_unavailable_value' });
+  assert.match(warnings.join(), /large values of s.t.a .*TRUNCATE of s.t/);
+});

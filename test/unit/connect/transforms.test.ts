@@ -86,3 +86,27 @@ test('HeaderFrom moves a field out of the key and its schema', async () => {
     /one header for each/,
   );
 });
+
+test('a transform warns once of a replaced null, unless the setting is explicit or the field is dropped', async () => {
+  const schema = { type: 'boolean', optional: true, default: true } as const;
+  const valueSchema = { type: 'struct', fields: [{ name: 'a', schema }] } as const;
+  for (const [type, settings, expected, count] of [
+    ['ReplaceField', { renames: 'a:b' }, { b: true }, 1],
+    ['ReplaceField', { exclude: 'a' }, {}, 0],
+    ['ReplaceField', { 'replace.null.with.default': 'true' }, { a: true }, 0],
+    ['ReplaceField', { 'replace.null.with.default': 'false' }, { a: null }, 0],
+    ['ExtractField', { field: 'a' }, true, 1],
+    ['Cast', { spec: 'a:string' }, { a: 'true' }, 1],
+    ['Flatten', {}, { a: true }, 1],
+  ] as const) {
+    const { transform, warnings } = await created(`${type}$Value`, settings);
+    const apply = () => transform({ topic: 't', valueSchema, value: { a: null } })?.value;
+    assert.deepEqual([apply(), apply(), warnings.length], [expected, expected, count], type);
+  }
+});
+
+test('ExtractNewRecordState warns of a dropped truncate event', async () => {
+  const { apply, warnings } = await created('ExtractNewRecordState', {});
+  assert.equal(apply({ op: 't', before: null, after: null, source: { connector: 'postgresql' } }), undefined);
+  assert.match(warnings.join(), /drops the truncate events of t/);
+});

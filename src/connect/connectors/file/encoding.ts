@@ -20,14 +20,14 @@ export class Encoding {
   /** The position after the byte order mark. */
   readonly start: number;
 
-  /** A byte order mark in `head`, the first bytes of the file, takes precedence over `configured`. */
-  constructor(head: Buffer, configured: string) {
+  /** A byte order mark in `head`, the first bytes of the text at position `from`, takes precedence over `configured`. */
+  constructor(head: Buffer, configured: string, from = 0) {
     const hex = head.toString('hex', 0, 4);
     const binary = Object.entries(BINARY_FILES).find(([magic]) => hex.startsWith(magic));
     if (binary !== undefined) throw new DataError(`The file is ${binary[1]}. Save it as UTF-8 text.`);
     const mark = Object.entries(BYTE_ORDER_MARKS).find(([, bytes]) => hex.startsWith(bytes));
     this.name = mark?.[0] ?? configured.toLowerCase();
-    this.start = (mark?.[1].length ?? 0) / 2;
+    this.start = from + (mark?.[1].length ?? 0) / 2;
     this.width = this.name.startsWith('utf-16') ? 2 : 1;
     if (this.width === 1 && head.subarray(0, 4).includes(0)) {
       throw new DataError(

@@ -9,6 +9,8 @@ import type { FileSourceConfig } from './source-keys.ts';
 
 const SCAN_INTERVAL_MS = 1000;
 const RETRY_MS = 10_000;
+const ROTATION_REMEDY =
+  'If it is a rotated log, an import misses the last lines of the old file: name the one file, and set mode=follow.';
 
 export function isPattern(path: string): boolean {
   return /[*?]/.test(basename(path));
@@ -112,9 +114,11 @@ export class FileImporter {
       const reader = this.readers.get(filename) ?? new FileReader(config, context, filename);
       this.readers.set(filename, reader);
       const records = await reader.read(path, stat).catch(async (error: unknown) => {
-        if (!(error instanceof FileChangedError && (await reader.isNewFile(path)))) throw error;
+        if (!(error instanceof FileChangedError)) throw error;
+        if (!(await reader.isNewFile(path)))
+          throw new DataError(`${error.message} ${ROTATION_REMEDY}`, { cause: error });
         context.log.warn(
-          `${filename} is a new file with the name of an imported one. Reading it from the start`,
+          `${filename} is a new file with the name of an imported one. Reading it from the start. ${ROTATION_REMEDY}`,
         );
         this.readers.set(
           filename,

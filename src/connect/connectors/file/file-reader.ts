@@ -1,16 +1,25 @@
 import { errorMessage } from '../../../base/error-message.ts';
-import type { DiskStat } from '../../../env/disk.ts';
+import type { DiskFile, DiskStat } from '../../../env/disk.ts';
 import { openAsync } from '../../../env/off-thread.ts';
 import { parseSchemaless } from '../../converters/json-text.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { OffsetMap, Schema, SourceRecord } from '../../core/record.ts';
+import { warningOnce } from '../../core/warnings.ts';
 import { looksEscaped } from './csv-formulas.ts';
 import { CsvReader, detectDelimiter, USUAL_DELIMITERS } from './csv-reader.ts';
 import { Encoding } from './encoding.ts';
 import { delimiterOf } from './file-keys.ts';
 import type { FileSourceConfig } from './source-keys.ts';
-import { CHECKED_BYTES, type Chunk, checksumAt, type Line, readRange, TextFile } from './text-file.ts';
+import {
+  CHECKED_BYTES,
+  type Chunk,
+  checksumAt,
+  endOfLeadingNuls,
+  type Line,
+  readRange,
+  TextFile,
+} from './text-file.ts';
 
 const FINISHED_WAIT_MS = 5000;
 /** The wait for a last line that looks partial. */
@@ -54,6 +63,9 @@ export class FileReader {
   private seen = { size: -1, modifiedMs: 0, sinceMs: 0 };
   /** The state of the file at the last read that found nothing. */
   private idleAt = '';
+  /** The file when it was first read at its current size. */
+  private version: (DiskStat & { readonly path: string }) | undefined;
+  private leadingNuls: number | undefined;
   private readonly warned = new Set<string>();
 
   constructor(
@@ -92,8 +104,13 @@ export class FileReader {
     const waitsIfPartial =
       this.config.lastLineWaitMs === null && (this.hasGrown || this.unchangedMs < PARTIAL_WAIT_MS);
     const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue} ${waitsIfPartial} ${this.writer}`;
-    if (state === this.idleAt) return undefined;
+    if (state === this.idleAt) {
+      this.warnIfRewritten(path, stat);
+      return undefined;
+    }
     const records = await this.readLines(path, isComplete ? stat.size : -1, waitsIfPartial);
+    if (before === 0 || this.version?.path !== path || this.version.size !== stat.size)
+      this.version = { ...stat, path };
     const hasAdvanced = this.position > before;
     if (!hasAdvanced) this.idleAt = state;
     const progress = this.context.progress.of(this.filename);
@@ -182,6 +199,27 @@ export class FileReader {
     this.unchangedMs = nowMs - this.seen.sinceMs;
   }
 
+  /** The checksum covers only the ends of a file. It waits, because an append can change the time before the size. */
+  private warnIfRewritten(path: string, stat: DiskStat): void {
+    if (this.version?.modifiedMs === stat.modifiedMs || this.unchangedMs < FINISHED_WAIT_MS) return;
+    this.version = { ...stat, path };
+    warningOnce(this.context)(
+      `${this.filename} was modified at ${new Date(stat.modifiedMs).toISOString()}, but is not read again, because its size, start and end are the same. Give each new file its own name. ${RESET}`,
+    );
+  }
+
+  /** After `copytruncate`, a writer without O_APPEND continues at its old position, and the bytes before that are NULs. */
+  private async encodingOf(file: DiskFile, head: Buffer): Promise<Encoding> {
+    const { encoding } = this.config;
+    const startsWithNuls = head.length >= 4 && head.readUInt32BE() === 0;
+    if (!startsWithNuls || /^utf-16/i.test(encoding)) return new Encoding(head, encoding);
+    if (this.leadingNuls === undefined || this.position === 0)
+      this.leadingNuls = await endOfLeadingNuls(file);
+    const start = this.leadingNuls;
+    this.warnOnce(`${this.filename} starts with NUL bytes, as after copytruncate. They are skipped.`);
+    return new Encoding(await readRange(file, start, start + CHECKED_BYTES), encoding, start);
+  }
+
   /** `completeSize` is the size at which the end of the file ends a line. */
   private async readLines(
     path: string,
@@ -202,7 +240,7 @@ export class FileReader {
         throw this.replaced(path);
       const isComplete = file.size() === completeSize;
       const head = await readRange(file, 0, CHECKED_BYTES);
-      const encoding = new Encoding(head, config.encoding);
+      const encoding = await this.encodingOf(file, head);
       const text = new TextFile(file, head, encoding);
       // Until a row has been read, no checksum shows whether the header has changed.
       if (config.format === 'csv' && (this.csv === undefined || this.position === 0)) {

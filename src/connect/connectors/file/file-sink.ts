@@ -200,7 +200,7 @@ export const fileSink = sinkConnector({
   // Several tasks would only wait for each other.
   taskConfigs: () => [{}],
   async open(config, context) {
-    const task = new FileSinkTask(config, context);
+    const task = new FileSinkTask({ ...config, format: config.format.toLowerCase() }, context);
     await task.check();
     return task;
   },

@@ -25,7 +25,11 @@ class FileSourceTask implements SourceTask {
   private files: FileFollower | FileImporter | undefined;
 
   constructor(config: FileSourceConfig, context: SourceContext) {
-    this.config = config;
+    this.config = {
+      ...config,
+      format: config.format.toLowerCase(),
+      mode: config.mode?.toLowerCase() ?? null,
+    };
     this.context = context;
   }
 
@@ -58,7 +62,7 @@ export const fileSource = sourceConnector({
   async validate(config, context) {
     const { file, mode } = config;
     const problems = fileProblems(config, context);
-    if (problems.length > 0 || mode !== 'follow') return problems;
+    if (problems.length > 0 || mode?.toLowerCase() !== 'follow') return problems;
     // The task checks again: it may run on another worker, and the path may not exist yet.
     const stat = await statAsync(context.env.disk, context.resolvePath(file));
     return namesManyFiles(file, stat) ? [{ key: 'mode', message: cannotFollow(file) }] : [];

@@ -1,5 +1,5 @@
 import { bool, type ConfigValues, int, list, string } from '../../../base/config-keys/config-def.ts';
-import { atLeast, between, oneOf, oneOfAnyCase } from '../../../base/config-keys/validators.ts';
+import { atLeast, between, oneOfAnyCase } from '../../../base/config-keys/validators.ts';
 import { required } from '../../core/config.ts';
 import { ENCODINGS } from './encoding.ts';
 import { FILE_KEYS } from './file-keys.ts';
@@ -8,7 +8,7 @@ export const FILE_SOURCE_KEYS = {
   ...FILE_KEYS,
   file: required(string(null, { doc: 'A file, a directory, or a path with * or ? in its file name.' })),
   mode: string(null, {
-    valid: oneOf('follow', 'import'),
+    valid: oneOfAnyCase('FOLLOW', 'IMPORT'),
     doc: 'follow: one growing file, with rotation. import: finished files. Default: import for a directory or pattern.',
   }),
   topic: required(string(null, { doc: 'The topic to write to.' })),

@@ -14,6 +14,16 @@ export async function readRange(file: DiskFile, start: number, end: number): Pro
   return bytes.subarray(0, await file.readAsync(bytes, start));
 }
 
+/** The position of the first byte that is not NUL, or the file's size. */
+export async function endOfLeadingNuls(file: DiskFile): Promise<number> {
+  const nuls = Buffer.alloc(SCAN_BYTES);
+  for (let start = 0; start < file.size(); start += SCAN_BYTES) {
+    const bytes = await readRange(file, start, start + SCAN_BYTES);
+    if (!bytes.equals(nuls.subarray(0, bytes.length))) return start + bytes.findIndex((byte) => byte !== 0);
+  }
+  return file.size();
+}
+
 function checksumOf(head: Buffer, tail: Buffer): number {
   return positive(murmur2(Buffer.concat([head, tail])));
 }

@@ -8,6 +8,8 @@ import { RetriableError } from '../../core/errors.ts';
 import { type Config, headersOf } from './config.ts';
 
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+/** A token is replaced after this part of its lifetime. */
+const TOKEN_REFRESH_FACTOR = 0.8;
 
 /** A request with records has timed out, and the endpoint may have received them. */
 export class RequestTimeoutError extends RetriableError {}
@@ -16,7 +18,10 @@ function basic(user: string | null, password: string | null): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
-function tokenIn(body: Buffer, property: string): unknown {
+const formEncoded = (text: string | null): string => `${new URLSearchParams({ '': text ?? '' })}`.slice(1);
+const isTransient = (status: number): boolean => status === 429 || status >= 500;
+
+function propertyIn(body: Buffer, property: string): unknown {
   try {
     return JSON.parse(body.toString())[property];
   } catch {
@@ -30,6 +35,9 @@ export class Endpoint {
   readonly #config: Config;
   readonly #headers: Readonly<Record<string, string>>;
   #token: string | undefined;
+  /** The Authorization header that the token endpoint has accepted. */
+  #clientAuthorization: string | undefined;
+  private refreshAtMs = Infinity;
   private readonly env: Env;
   /** By origin. */
   private readonly clients = new Map<string, HttpClient>();
@@ -50,17 +58,30 @@ export class Endpoint {
     const headers = { ...request.headers, ...this.#headers };
     if (this.#config.authType.toUpperCase() !== 'OAUTH2')
       return this.exchange({ ...request, headers }, signal);
+    if (this.isRefreshDue) this.#token = undefined;
     const isNew = this.#token === undefined;
     this.#token ??= await this.requestToken(signal);
     headers.authorization = `Bearer ${this.#token}`;
     const response = await this.exchange({ ...request, headers }, signal);
-    if (response.status !== 401) return response;
+    // The token may have expired during the request.
+    if (response.status !== 401 && !(response.status === 403 && this.isRefreshDue)) return response;
     this.#token = undefined;
     return isNew ? response : this.send(request, signal);
   }
 
   close(): void {
     for (const client of this.clients.values()) client.close();
+  }
+
+  private get isRefreshDue(): boolean {
+    return this.env.clock.monotonicMs() >= this.refreshAtMs;
+  }
+
+  /** RFC 6749 (2.3.1) form-encodes the credentials, but many servers do not decode them. Both forms are tried. */
+  private clientAuthorizations(): Iterable<string> {
+    if (this.#clientAuthorization !== undefined) return [this.#clientAuthorization];
+    const { oauth2ClientId: id, oauth2ClientSecret: secret } = this.#config;
+    return new Set([basic(id, secret), basic(formEncoded(id), formEncoded(secret))]);
   }
 
   private async requestToken(signal: AbortSignal): Promise<string> {
@@ -79,14 +100,31 @@ export class Endpoint {
     const headers = {
       'content-type': 'application/x-www-form-urlencoded',
       ...Object.fromEntries(headersOf(this.#config, 'oauth2.client.headers')),
-      ...(isInHeader && { authorization: basic(id, secret) }),
     };
     const url = new URL(oauth2TokenUrl ?? '');
-    const { status, body } = await this.exchange({ method: 'POST', url, headers, body: `${form}` }, signal);
-    const token = status === 200 ? tokenIn(body, this.#config.oauth2TokenProperty) : undefined;
-    if (typeof token === 'string' && /^[!-~]+$/.test(token)) return token;
-    const message = `${url.origin} issued no token (status ${status})`;
-    throw status === 429 || status >= 500
+    const statuses: number[] = [];
+    for (const authorization of isInHeader ? this.clientAuthorizations() : [undefined]) {
+      const requestedAtMs = this.env.clock.monotonicMs();
+      const { status, body } = await this.exchange(
+        {
+          method: 'POST',
+          url,
+          headers: { ...headers, ...(authorization && { authorization }) },
+          body: `${form}`,
+        },
+        signal,
+      );
+      const token = status === 200 ? propertyIn(body, this.#config.oauth2TokenProperty) : undefined;
+      if (typeof token === 'string' && /^[!-~]+$/.test(token)) {
+        const lifetimeMs = Number(propertyIn(body, 'expires_in')) * 1000;
+        this.refreshAtMs = lifetimeMs > 0 ? requestedAtMs + lifetimeMs * TOKEN_REFRESH_FACTOR : Infinity;
+        this.#clientAuthorization = authorization;
+        return token;
+      }
+      statuses.push(status);
+    }
+    const message = `${url.origin} issued no token (status ${[...new Set(statuses)].join(' and ')})`;
+    throw statuses.some(isTransient)
       ? new RetriableError(message)
       : new Error(`${message}: check the oauth2 keys`);
   }

@@ -6,6 +6,7 @@ import type { Settings } from '../../core/config.ts';
 import { type SinkContext, type SinkTask, sinkConnector } from '../../core/connector.ts';
 import { DataError, RetriableError } from '../../core/errors.ts';
 import type { Schema, SinkRecord } from '../../core/record.ts';
+import { warnOfDefault } from '../../core/warnings.ts';
 import { plainJson } from '../plain-json.ts';
 import { type Config, headerProblems, isRetried, KEYS, problemsOf } from './config.ts';
 import { Endpoint, RequestTimeoutError } from './endpoint.ts';
@@ -112,6 +113,12 @@ class HttpSinkTask implements SinkTask {
     if (behavior === 'log')
       this.context.log.info(
         `Skipped the tombstone at offset ${original.offset} of ${original.topic}-${original.partition}`,
+      );
+    if (behavior === 'ignore')
+      warnOfDefault(
+        this.context,
+        'behavior.on.null.values',
+        `Tombstones in ${original.topic} are ignored. Set behavior.on.null.values=delete to send them, or ignore to accept this.`,
       );
     if (behavior === 'ignore' || behavior === 'log') return undefined;
     if (behavior === 'fail') throw new DataError('the record is a tombstone: see behavior.on.null.values');

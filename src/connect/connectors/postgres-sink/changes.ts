@@ -210,7 +210,7 @@ export function changeOf(record: SinkRecord, options: Options): Change | undefin
   const isNewRow = op === 'c' || options.insertMode === 'insert';
   if (unchanged[0] !== undefined && isNewRow && !(options.isReplica && generationOf(record) !== undefined))
     throw new DataError(
-      `the event lacks the value of ${unchanged[0].name} for a new row: set REPLICA IDENTITY FULL on the source table`,
+      `the event lacks the value of ${unchanged[0].name} for a new row: set REPLICA IDENTITY FULL on the source table and on each of its partitions`,
     );
   if (keys.length + values.length === 0) throw new DataError('the record has no field to write');
   return { record, table, action: options.insertMode, keys, values, unchanged };

@@ -24,6 +24,7 @@ import {
 import {
   interruptSnapshots,
   lockState,
+  markIncomplete,
   readTarget,
   storeState,
   type Target,
@@ -103,6 +104,10 @@ export class ReplicaBatch {
   async lock(client: PostgresClient, offsets: StoredOffsets | undefined): Promise<void> {
     for (const place of (await offsets?.gaps(await topicsWithOpenSnapshots(client))) ?? []) {
       await interruptSnapshots(client, place);
+      this.needsCheck = true;
+    }
+    for (const place of offsets?.skipped() ?? []) {
+      await markIncomplete(client, place);
       this.needsCheck = true;
     }
     // The order prevents deadlocks between tasks.

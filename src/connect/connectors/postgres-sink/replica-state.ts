@@ -47,7 +47,7 @@ const PROBLEMS = {
   noMode:
     'may keep deleted rows, because its records have no generation: set replica.mode=true on the source',
   incomplete:
-    'may differ from its source, because the sink has not read its latest snapshot completely: request a snapshot',
+    'may differ from its source, because the sink has not read its latest snapshot completely, or has missed later changes: request a snapshot',
   retyped: 'may keep deleted rows, because its key was altered during a snapshot: request another snapshot',
 };
 

@@ -102,6 +102,18 @@ export async function interruptSnapshots(
   );
 }
 
+/** Marks the copies that have missed records of a partition. A snapshot that starts after the gap replaces those records. */
+export async function markIncomplete(
+  client: PostgresClient,
+  { topic, partition }: SinkRecord['original'],
+): Promise<void> {
+  await client.query(
+    `UPDATE ${SNAPSHOTS_TABLE} SET state = state || '{"problem": "incomplete"}'
+     WHERE state ->> 'topic' = $1 AND state ->> 'problem' IS NULL AND state #> $2::text[] IS NOT NULL`,
+    [topic, ['partitions', `${partition}`]],
+  );
+}
+
 /** The states of the copies that exist. */
 export async function readStates(client: PostgresClient): Promise<{ target: string; state: ReplicaState }[]> {
   return (

@@ -168,6 +168,16 @@ export class StoredOffsets {
     return gaps;
   }
 
+  /** The partitions in which the consumer has skipped deleted records that the database lacks. */
+  skipped(): Place[] {
+    return [...this.partitions.values()]
+      .filter(
+        ({ first, next, checkpoint, isContinued }) =>
+          checkpoint.followsGap && (!isContinued || first.offset > next),
+      )
+      .map(({ first }) => first);
+  }
+
   /** Writes the offsets after `records`, and returns a function to call after the commit. */
   async store(records: readonly SinkRecord[]): Promise<() => void> {
     const ends = new Map(records.map(({ original }) => [partitionOf(original), original.offset + 1]));

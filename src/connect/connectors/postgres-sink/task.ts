@@ -2,8 +2,9 @@ import { isErrorOf } from '../../../base/realm.ts';
 import type { SinkContext, SinkTask } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
+import { warnOfDefault } from '../../core/warnings.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
-import { type Change, changeOf, skipReasonOf } from './changes.ts';
+import { type Change, changeOf, isEnvelope, skipReasonOf } from './changes.ts';
 import type { Connection, Options } from './config.ts';
 import { Database } from './database.ts';
 import { PendingRecords } from './pending-records.ts';
@@ -141,7 +142,10 @@ export class PostgresSinkTask implements SinkTask {
       let change: Change | undefined;
       try {
         change = changeOf(record, this.options);
-        if (change === undefined) continue;
+        if (change === undefined) {
+          this.warnOfIgnored(record);
+          continue;
+        }
         if (unavailable.has(change.table)) {
           pending.postpone(record.original, unavailable.get(change.table));
           continue;
@@ -166,6 +170,22 @@ export class PostgresSinkTask implements SinkTask {
     for (const [name, table] of known)
       if (table !== undefined && table.name !== name) this.status.removeError(name);
     return rows;
+  }
+
+  private warnOfIgnored({ topic, value }: SinkRecord): void {
+    const op = isEnvelope(value) ? value.op : 'd';
+    if (op === 'd')
+      warnOfDefault(
+        this.context,
+        'delete.enabled',
+        `Deletes and tombstones in ${topic} are ignored, so the table keeps their rows. Set delete.enabled=true with pk.mode=record_key to apply them, or delete.enabled=false to accept this.`,
+      );
+    if (op === 't')
+      warnOfDefault(
+        this.context,
+        'truncate.enabled',
+        `Truncate events in ${topic} are ignored, so the table keeps its rows. Set truncate.enabled=true to apply them, or false to accept this.`,
+      );
   }
 
   /** Reads, creates or extends the table of a change. */

@@ -216,7 +216,9 @@ export function parameterOf(
   // PostgreSQL would read some numbers as YYMMDD or HHMMSS.
   if (/^(?:date$|time|interval$)/.test(type))
     throw new DataError(
-      `a number has no unit for the type ${type}: enable schemas, or use TimestampConverter`,
+      schema === undefined
+        ? `a number has no unit for the type ${type}: enable schemas, or use TimestampConverter`
+        : `a number has no unit for the type ${type}, because Connect reads the field as a plain ${schema.type}: use a numeric column, or TimestampConverter. Avro's timestamp-micros needs unix.precision=microseconds, and keeps only milliseconds`,
     );
   return Object.is(value, -0) && type.startsWith('float') ? '-0' : String(value);
 }

@@ -2,6 +2,7 @@ import { loadReplication, MissingDriverError } from '../../../env/node/postgres-
 import type { ConfigProblem } from '../../core/config.ts';
 import { sourceConnector } from '../../core/connector.ts';
 import type { PluginContext } from '../../core/plugin.ts';
+import { warningOnce, warnOfDefault } from '../../core/warnings.ts';
 import { causeOf, sqlState } from '../postgres/connection.ts';
 import { transformsOf } from '../postgres/replica-protocol.ts';
 import { readState } from './publication/publication-state.ts';
@@ -82,7 +83,9 @@ export const postgresSource = sourceConnector({
     if (problem !== undefined) throw new Error(`${problem.key}: ${problem.message}`);
     const columnRules = new ColumnRules(context.settings, context.log);
     const isOutbox = transformsOf(context.settings).some(({ type }) => type === 'EventRouter');
-    return new CaptureTask({ ...config, columnRules, isOutbox }, context).open();
+    const warn = (text: string, key?: string): void =>
+      key === undefined ? warningOnce(context)(text) : warnOfDefault(context, key, text);
+    return new CaptureTask({ ...config, columnRules, isOutbox, warn }, context).open();
   },
   monitor: (config, context) =>
     config.snapshotMode === 'initial_only' ? undefined : new SlotMonitor(config, context),

@@ -190,6 +190,18 @@ export function replicaTests(): void {
     await bed.has('t');
   });
 
+  withReplica('a copy that has missed changes asks for a snapshot until one starts', async (bed) => {
+    const { start, row, end } = generationOf(bed, 10);
+    await bed.put([start(), end()]);
+    bed.followsGap = true;
+    await bed.put([row(1, { s: 'deleted' }), row(2, { s: 'a' })].slice(1));
+    await bed.open(REPLICA);
+    assert.match(await bed.check(), /missed later changes: request a snapshot/);
+    const next = generationOf(bed, 20);
+    await bed.put([row(3, { s: 'deleted' }), next.start(), next.end()].slice(1));
+    assert.equal(await bed.check(), '');
+  });
+
   const faults: [string, RegExp, (bed: SinkBed) => unknown][] = [
     [
       'retention has removed records',

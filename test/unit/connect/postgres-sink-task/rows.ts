@@ -7,6 +7,28 @@ const UPSERT = { ...PLAIN, 'insert.mode': 'upsert', 'pk.mode': 'record_key', 'de
 const U = { topic: 'u' };
 
 export function rowTests(): void {
+  withSink('ignored deletes and truncations get one warning, unless the setting is explicit', async (bed) => {
+    const records = () => [
+      bed.row(1),
+      bed.row(2),
+      bed.record({ value: { op: 't', source: { connector: 'postgresql' } } }),
+    ];
+    await bed.open({ ...PLAIN, 'delete.enabled': 'false', 'truncate.enabled': 'false' });
+    await bed.put(records());
+    matchAll(bed.warnings);
+    await bed.open(PLAIN);
+    await bed.put(records());
+    matchAll(bed.warnings, /delete.enabled/, /truncate.enabled/);
+    matchAll(bed.progress.report().warnings ?? [], /truncate.enabled/, /delete.enabled/);
+  });
+
+  withSink('the error for a plain int64 in a timestamp column names unix.precision', async (bed) => {
+    await bed.sql('CREATE TABLE t (id int, at timestamptz)');
+    await bed.open(PLAIN);
+    await bed.put([bed.row(1, { at: 1n })]);
+    matchAll(bed.calls, /^reject 0: .*unix.precision=microseconds/);
+  });
+
   withSink('a created table has the key, and gains and widens columns within a batch', async (bed) => {
     await bed.open({ ...UPSERT, 'schema.evolution': 'basic', 'rounding.mode': 'exact' });
     await bed.put([bed.row(9), bed.row(1, { n: 1 }), bed.row(2, { n: 2 }), bed.row(1, { n: 3 })]);

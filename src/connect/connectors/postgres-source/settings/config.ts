@@ -146,6 +146,8 @@ export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS> & {
   readonly columnRules?: ColumnRules;
   /** One of the transforms is the outbox router. */
   readonly isOutbox?: boolean;
+  /** Reports discarded data once, unless the user has set `key`. */
+  readonly warn?: (text: string, key?: keyof typeof CAPTURE_KEYS) => void;
 };
 
 /**

@@ -59,7 +59,7 @@ function movesPartialRow({ table, old, row }: StreamedChange): boolean {
   if (old === null || row === null) return false;
   return (
     table.key.some((name) => row[name] !== undefined && row[name] !== old[name]) &&
-    table.columns.some(({ name }) => row[name] === undefined && old[name] === undefined)
+    table.columns.some(({ name }) => row[name] === undefined && typeof old[name] !== 'string')
   );
 }
 

@@ -5,8 +5,9 @@ import { REUSED_KEY_HEADER } from '../../postgres/delete-headers.ts';
 import { type LastChange, offsetOf, type Position, parseLsn } from '../server/position.ts';
 import { type CaptureConfig, capturesTable, qualified, type TableName } from '../settings/config.ts';
 import type { StreamedChange } from '../snapshot/chunk-merge.ts';
+import { warnOfTruncate } from '../tables/discards.ts';
 import type { TableErrors } from '../tables/table-errors.ts';
-import { type Origin, type TableDescription, TableEvents } from '../tables/table-events.ts';
+import { type Origin, type TableDescription, TableEvents, type TextRow } from '../tables/table-events.ts';
 import { AssignedKeys } from './assigned-keys.ts';
 
 /** A pgoutput message, or the server's report that it has sent all transactions that committed before `lsn`. */
@@ -16,8 +17,14 @@ export interface WalEntry {
 }
 
 interface TupleParser {
-  readTuple(reader: { decodeText(bytes: Buffer): string }, ...rest: unknown[]): unknown;
+  readTuple(reader: { decodeText(bytes: Buffer): string }, relation: unknown, old?: TextRow | null): unknown;
 }
+
+/**
+ * The parser takes an unchanged TOAST value from the old row. Such a value is never null: a null there comes from a
+ * partition that lacks the REPLICA IDENTITY FULL of its table.
+ */
+const WITHOUT_NULLS: ProxyHandler<TextRow> = { get: (row, name: string) => row[name] ?? undefined };
 
 /** Returns a parser for the messages of one connection, which leaves all column values as text. */
 export async function pgoutputParser(): Promise<(bytes: Buffer) => Pgoutput.Message> {
@@ -26,7 +33,8 @@ export async function pgoutputParser(): Promise<(bytes: Buffer) => Pgoutput.Mess
   const { parser } = plugin as unknown as { parser: TupleParser };
   const readTuple = parser.readTuple.bind(parser);
   const decodeText = (bytes: Buffer): string => bytes.toString();
-  parser.readTuple = (reader, ...rest) => readTuple(Object.assign(reader, { decodeText }), ...rest);
+  parser.readTuple = (reader, relation, old) =>
+    readTuple(Object.assign(reader, { decodeText }), relation, old && new Proxy(old, WITHOUT_NULLS));
   return (bytes) => {
     const message = plugin.parse(bytes);
     if (message.tag === 'relation') for (const column of message.columns) column.parser = String;
@@ -214,6 +222,7 @@ export class Changes {
     };
     const preceding = reports.beforeChange?.(streamed, isEmitted, this.commitLsn) ?? [];
     if (origin === undefined) return preceding;
+    if (operation === 'truncate' && !isEmitted) warnOfTruncate(relation, this.config);
     const converted = isEmitted ? this.eventsIn(relation, change, origin) : [];
     const events = streamed.isKeyReused ? converted.map(withReusedKey) : converted;
     // A null in the row may have made a column optional.

@@ -117,6 +117,16 @@ function hasGeneratedKey(attributes: readonly Attribute[]): boolean {
   return attributes.some(({ keyIndex, isGenerated }) => keyIndex !== null && isGenerated);
 }
 
+function omittedOf(
+  attributes: readonly Attribute[],
+  columns: readonly ColumnDescription[],
+): Pick<TableDescription, 'omitted'> {
+  const omitted = attributes
+    .filter(({ name, isGenerated }) => isGenerated && !columns.some((column) => column.name === name))
+    .map(({ name }) => name);
+  return omitted.length === 0 ? {} : { omitted };
+}
+
 function keyOf(attributes: readonly Attribute[]): string[] {
   return attributes
     .filter(({ keyIndex }) => keyIndex !== null)
@@ -168,7 +178,13 @@ export class Catalog {
     );
     const columns: ColumnDescription[] = [];
     for (const each of attributes) columns.push(await this.column(each, each));
-    return { schema, name, columns, key: hasGeneratedKey(all) ? [] : keyOf(attributes) };
+    return {
+      schema,
+      name,
+      columns,
+      key: hasGeneratedKey(all) ? [] : keyOf(attributes),
+      ...omittedOf(all, columns),
+    };
   }
 
   /** The message has the columns at the time of the change. Since then, the table may have been altered or dropped. */
@@ -200,6 +216,7 @@ export class Catalog {
       name,
       columns,
       key,
+      ...omittedOf(attributes, columns),
       ...(!isFull && { identity }),
       ...(key === current && attributes[0]?.isKeyDeferrable && { isKeyDeferrable: true }),
       ...(isFull && attributes.length === 0 && columns.length > 0 && { isKeyUnknown: true }),

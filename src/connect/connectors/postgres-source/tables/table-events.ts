@@ -10,6 +10,7 @@ import { UNAVAILABLE, unchangedHeader } from '../../postgres/unchanged-values.ts
 import type { ColumnRules } from '../settings/column-rules.ts';
 import { type CaptureConfig, capturesColumn, qualified, type TableName } from '../settings/config.ts';
 import { type Column, type ColumnDescription, mapColumn } from '../types/columns.ts';
+import { reportingLoss, warnOfGenerated, warnOfUnchanged } from './discards.ts';
 import { envelopeSchema, sourcePartition } from './envelope.ts';
 
 export interface TableDescription extends TableName {
@@ -21,6 +22,8 @@ export interface TableDescription extends TableName {
   readonly identity?: readonly string[];
   /** The table was dropped before its key could be read. */
   readonly isKeyUnknown?: boolean;
+  /** The generated columns that `columns` lacks. */
+  readonly omitted?: readonly string[];
 }
 
 /** Column values in PostgreSQL's text format. Undefined is an unchanged TOAST value. */
@@ -111,7 +114,7 @@ function hasCanonicalText({ type, isNondeterministic }: ColumnDescription): bool
 function layOut(table: TableDescription, config: CaptureConfig): Layout {
   const mapped = (description: ColumnDescription): Column => {
     const column = mapColumn(description, config);
-    if (column !== undefined) return column;
+    if (column !== undefined) return reportingLoss(column, description.type, table, config);
     throw new DataError(
       `The column ${qualified(table)}.${description.name} has the unsupported type ${description.type.name}. ` +
         'Add it to column.exclude.list, or set include.unknown.datatypes=true.',
@@ -175,6 +178,7 @@ export class TableEvents {
     this.table = table;
     this.config = config;
     this.layout = layOut(table, config);
+    for (const name of table.omitted ?? []) warnOfGenerated(table, name, config);
     this.topic = topicOf(table, config);
     this.partition = sourcePartition(config);
     const source = new URLSearchParams({
@@ -202,7 +206,7 @@ export class TableEvents {
   /** `old` has all columns (REPLICA IDENTITY FULL), or those of the replica identity if they changed. */
   update(old: TextRow | null, changed: TextRow, origin: Origin): SourceRecord[] {
     const row: Record<string, string | null | undefined> = changed;
-    for (const name in old) if (row[name] === undefined) row[name] = old[name];
+    for (const name in old) if (row[name] === undefined) row[name] = old[name] ?? undefined;
     if (this.layout.key.some(({ name }) => row[name] === undefined)) {
       throw new DataError(
         `An update of ${qualified(this.table)} has no key, because PostgreSQL omitted a large value that did not change. Set REPLICA IDENTITY to FULL.`,
@@ -310,6 +314,7 @@ export class TableEvents {
     try {
       if (text === null) return column.missing;
       if (text !== undefined) return column.parse(text);
+      warnOfUnchanged(this.table, column.name, this.config);
       return column.unavailable ?? column.missing;
     } catch (cause) {
       const name = `${qualified(this.table)}.${column.name}`;
