@@ -1,13 +1,13 @@
 /** JSON text with integers that a `number` cannot hold. They are bigints in values. */
 import { hasKeptNumber, type KeptNumbers, parseExactJson } from './exact-json.ts';
-import { parseJson } from './json.ts';
+import { type JsonObject, parseJson } from './json.ts';
 
 /** Of 2^53. */
 const UNSAFE_DIGITS = 16;
 /** Jackson's limit. The time to convert an integer grows faster than its length. */
 const MAX_DIGITS = 1000;
-const [MINUS, ZERO, NINE] = [45, 48, 57];
-const BEFORE_VALUE = ':,[ \t\r\n';
+const SHORT_TEXT = 512;
+const [QUOTE, DOT, ZERO, NINE] = [34, 46, 48, 57];
 
 const UNSAFE_INTEGERS: KeptNumbers = {
   mayOccur: /\d{16}/,
@@ -34,15 +34,29 @@ export function mayHaveUnsafeInteger(text: string): boolean {
     while (isDigit(text, start - 1)) start--;
     while (isDigit(text, at)) at++;
     if (at - start < UNSAFE_DIGITS) continue;
-    // Timestamps in microseconds have 16 digits, and are safe.
-    if (at - start === UNSAFE_DIGITS && text.charCodeAt(start) < NINE) continue;
-    if (text.charCodeAt(start - 1) === MINUS) start--;
-    if (start === 0 || BEFORE_VALUE.includes(text.charAt(start - 1))) return true;
+    const before = text.charCodeAt(start - 1);
+    if (before !== QUOTE && before !== DOT) return true;
   }
   return false;
 }
 
-/** Whether `JSON.parse` changes the digits of an integer. It reads all characters, so call `mayHaveUnsafeInteger` first. */
+function hasUnsafeNumber(json: unknown): boolean {
+  if (typeof json === 'number') return Math.abs(json) > Number.MAX_SAFE_INTEGER;
+  if (typeof json !== 'object' || json === null) return false;
+  if (Array.isArray(json)) return json.some(hasUnsafeNumber);
+  for (const name in json) {
+    const member = (json as JsonObject)[name];
+    if (typeof member !== 'string' && hasUnsafeNumber(member)) return true;
+  }
+  return false;
+}
+
+/** A quick test of `text` and its parsed value. A short text is searched faster than its value, and a long one slower. */
+export function mayHaveRoundedInteger(text: string, json: unknown): boolean {
+  return (text.length > SHORT_TEXT || mayHaveUnsafeInteger(text)) && hasUnsafeNumber(json);
+}
+
+/** Whether `JSON.parse` changes the digits of an integer. It reads all characters, so call `mayHaveRoundedInteger` first. */
 export function hasRoundedInteger(text: string): boolean {
   return hasKeptNumber(text, ROUNDED_INTEGERS);
 }

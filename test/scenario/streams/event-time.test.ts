@@ -42,6 +42,7 @@ async function writeHistory({ env, admin, producer }: OneBroker, length: number)
 function start(env: Env, built: typeof views, options: Partial<StreamsOptions> = {}) {
   const warnings: string[] = [];
   const log = Object.create(env.log);
+  log.child = () => log;
   log.warn = (line: string, fields: unknown) => warnings.push(`${line} ${JSON.stringify(fields)}`);
   const app = new Streams({ ...env, log }, built, { ...APP, ...options });
   const running = app.run();

@@ -2,7 +2,7 @@ import { readBigInt64, writeBigInt64 } from '../../../base/int64.ts';
 import { parseJson } from '../../../base/json.ts';
 import {
   hasRoundedInteger,
-  mayHaveUnsafeInteger,
+  mayHaveRoundedInteger,
   parseWithBigints,
   stringifyWithBigints,
 } from '../../../base/json-integers.ts';
@@ -197,7 +197,7 @@ export function plainJsonSerde<T>(checkOrOptions?: ((value: unknown) => T) | Jso
     deserialize(bytes, context) {
       const text = bytes.toString('utf8');
       const value = bigints ? parseWithBigints(text) : parseJson(text);
-      if (bigints === undefined && mayHaveUnsafeInteger(text)) warnOfRounding(text, context);
+      if (bigints === undefined && mayHaveRoundedInteger(text, value)) warnOfRounding(text, context);
       return check === undefined ? (value as T) : check(value);
     },
   };
