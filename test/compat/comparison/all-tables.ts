@@ -6,6 +6,7 @@ import type { Table } from './table.ts';
 /** A table loads servers and the simulation, which most scenarios do not need. */
 export const TABLES: Readonly<Record<string, () => Promise<Table>>> = {
   files: async () => (await import('./files/table.ts')).filesTable,
+  streams: async () => (await import('./streams/table.ts')).streamsTable,
 };
 
 export const comparisonScenarios: readonly Scenario[] = Object.entries(TABLES).map(([name, load]) => ({

@@ -6,7 +6,7 @@ import { ClusterSimulation } from '../kafka/cluster-simulation.ts';
 
 export const CONNECTION = { bootstrapServers: 'broker-1:9092' };
 
-const SETTINGS = {
+export const SETTINGS = {
   'offsets.topic.num.partitions': '1',
   'offsets.topic.replication.factor': '1',
   'transaction.state.log.num.partitions': '1',

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { getOrPut } from '../../../../src/base/collections.ts';
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
+import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { CONNECTION, SETTINGS } from '../../../support/streams/one-broker.ts';
+import {
+  hasSequences,
+  type Input,
+  inputOf,
+  partitionCount,
+  type StreamsCell,
+  shapeOf,
+} from './conditions.ts';
+import { buildTopology, type Library } from './topologies.ts';
+
+export type Observed = {
+  /** For ordered input, the keys whose sequence of results is not that of `testStreams`. */
+  readonly wrongKeys?: number;
+  readonly late: number;
+  /** The input records that are part of a result. */
+  readonly counted?: number;
+  /** From the last write, or from the start after a backlog, to the last result. */
+  readonly delayMs?: number;
+};
+
+/** By key, the values of its results. */
+type Sequences = Map<unknown, unknown[]>;
+
+interface Outcome {
+  readonly sequences: Sequences;
+  readonly late: number;
+  readonly delayMs?: number;
+}
+
+const HOUR_MS = 3_600_000;
+const LIVE_GAP_MS = 4;
+const SETTLE_MS = 1300;
+
+/** Runs a cell on one instance with two simulated brokers, or only in `testStreams`. */
+export async function observe(
+  cell: StreamsCell,
+  library: Library,
+  seed: number,
+  isTest = false,
+): Promise<Observed> {
+  const cluster = new ClusterSimulation(seed, SETTINGS);
+  const { topics } = buildTopology(library, shapeOf(cell), () => {});
+  const input = inputOf(cell, topics, cluster.sim.epochMs - HOUR_MS, seed);
+  const reference = await runTest(cell, library, input);
+  const { sequences, ...measures } = isTest
+    ? reference
+    : await cluster.run(2, () => runInstance(cell, library, input, cluster), { withinMs: 120_000 });
+  const keys = [...new Set([...reference.sequences.keys(), ...sequences.keys()])];
+  assert.ok(keys.length > 0 || cell.arrival === 'live', 'the cell has results');
+  const wrong = keys.filter((key) => `${sequences.get(key)}` !== `${reference.sequences.get(key)}`);
+  if (hasSequences(cell)) return { wrongKeys: wrong.length, ...measures };
+  if (shapeOf(cell).operator.samples === true) return measures;
+  return { counted: new Set(`${[...sequences.values()]}`.match(/@\d+/g)).size, ...measures };
+}
+
+/** Each partition has its own stream time, and so its own test. */
+async function runTest(cell: StreamsCell, library: Library, input: readonly Input[]): Promise<Outcome> {
+  const sequences: Sequences = new Map();
+  const texts = { key: library.stringSerde, value: library.stringSerde };
+  const { built } = buildTopology(library, shapeOf(cell), ({ key, value }) => {
+    getOrPut(sequences, key, () => []).push(value);
+  });
+  let late = 0;
+  for (let partition = 0; partition < partitionCount(cell); partition++) {
+    const test = library.testStreams(built);
+    for (const { task, topic, key, value, timestamp } of input)
+      if (task === partition) await test.send(library.topic(topic, texts), { key, value, timestamp });
+    late += test.metrics.late;
+    test.close();
+  }
+  return { sequences, late };
+}
+
+async function runInstance(
+  cell: StreamsCell,
+  library: Library,
+  input: readonly Input[],
+  { sim }: ClusterSimulation,
+): Promise<Outcome> {
+  const shape = shapeOf(cell);
+  const host = sim.host('client');
+  const sequences: Sequences = new Map();
+  let lastResultMs = 0;
+  const { built, topics } = buildTopology(library, shape, ({ key, value }) => {
+    getOrPut(sequences, key, () => []).push(value);
+    lastResultMs = sim.nowMs;
+  });
+  const partitions = partitionCount(cell);
+  await new Admin(host.env, CONNECTION).createTopics(topics.map((name) => ({ name, partitions })));
+  const transactions = cell.arrival === 'burst' ? { transactionalId: 'burst' } : {};
+  const producer = new Producer(host.env, { lingerMs: 0, ...transactions, ...CONNECTION });
+  const records = input.map(({ task, timestamp, ...record }) =>
+    shape.hasExtractor ? record : { timestamp, ...record },
+  );
+  const isBacklog = cell.arrival.endsWith('backlog');
+  if (isBacklog) await producer.sendMany(records);
+  const app = new library.Streams(host.env, built, {
+    ...CONNECTION,
+    applicationId: 'app',
+    exactlyOnce: cell.guarantee === 'exactly once',
+    cacheEntries: shape.operator.isUncached === true ? 0 : undefined,
+  });
+  const running = app.run();
+  const caughtUp = () => Promise.race([running, app.caughtUp()]);
+  if (!isBacklog) await caughtUp();
+  if (cell.arrival === 'burst') {
+    await producer.initTransactions();
+    await producer.transaction(() => producer.sendMany(records));
+  }
+  for (const record of cell.arrival === 'live' ? records : []) {
+    await producer.send(record);
+    await sim.advance(LIVE_GAP_MS);
+  }
+  const writtenMs = sim.nowMs;
+  await sim.advance(SETTLE_MS);
+  await caughtUp();
+  const { late } = app.metrics();
+  host.kill();
+  return { sequences, late, delayMs: Math.max(0, Math.round(lastResultMs - writtenMs)) };
+}
