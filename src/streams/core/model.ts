@@ -43,6 +43,8 @@ export interface ProcessorNode {
    * its children apply one update together, and an error in a child undoes it in both.
    */
   readonly forwardsStream?: boolean | undefined;
+  /** What stream time releases or expires here: the final results of windows, or any other records. */
+  readonly releases?: 'windows' | 'records' | undefined;
   /** Called once per active task, after its stores are restored. */
   create(context: ProcessorContext): Processor;
 }

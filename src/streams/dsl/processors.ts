@@ -186,6 +186,7 @@ export function addUserProcessor(
     stores,
     skippable: stores.length === 0,
     forwardsStream: true,
+    releases: stores.some(({ kind }) => kind !== 'key-value') ? 'records' : undefined,
     create: (context) => createProcessor(create, context, keepsKey, stores),
   });
   return keepsKey ? { ...stream, name, value: undefined } : { graph, name, repartitionRequired: true };

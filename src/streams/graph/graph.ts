@@ -16,7 +16,7 @@ import type { StoreSpec } from '../core/store.ts';
 import { keyGroupOf } from './key-groups.ts';
 
 export interface ProcessorDefinition
-  extends Pick<ProcessorNode, 'name' | 'create' | 'skippable' | 'forwardsStream'> {
+  extends Pick<ProcessorNode, 'name' | 'create' | 'skippable' | 'forwardsStream' | 'releases'> {
   readonly parents: readonly string[];
   /** The stores that the node uses. A store is part of the topology once a node uses it. */
   readonly stores?: readonly StoreSpec[] | undefined;
@@ -99,6 +99,7 @@ export class Graph {
     create,
     skippable,
     forwardsStream,
+    releases,
   }: ProcessorDefinition): void {
     const children: string[] = [];
     const stores: string[] = [];
@@ -110,6 +111,7 @@ export class Graph {
       create,
       skippable,
       forwardsStream,
+      releases,
     };
     this.#add({ node, parents, children, stores });
     for (const spec of specs) this.connectStore(name, spec);

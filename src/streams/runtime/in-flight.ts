@@ -5,6 +5,8 @@ import type { TaskInput } from './local-task.ts';
 interface Send {
   /** The topic's `time` after the first of them. */
   readonly time: number;
+  /** The lowest timestamp among them that was below the topic's `time`, or Infinity. */
+  lowestUnordered: number;
   /** By partition, the offset after the last of them. Undefined until they are acknowledged. */
   ends: number[] | undefined;
 }
@@ -23,9 +25,12 @@ export class InFlight {
 
   add(timestamp: number): void {
     this.time = Math.max(this.time, timestamp);
-    if (this.collecting !== undefined) return;
-    this.collecting = { time: this.time, ends: undefined };
-    this.sends.push(this.collecting);
+    if (this.collecting === undefined) {
+      this.collecting = { time: this.time, lowestUnordered: Infinity, ends: undefined };
+      this.sends.push(this.collecting);
+    }
+    if (timestamp < this.time)
+      this.collecting.lowestUnordered = Math.min(this.collecting.lowestUnordered, timestamp);
   }
 
   /** The added records go to the producer. Returns the function that takes their acknowledgements. */
@@ -43,6 +48,14 @@ export class InFlight {
   /** The time of the first records that the input may still receive, or Infinity. */
   timeFor(input: TaskInput): number {
     return this.sends.find((send) => !isReceived(send, input))?.time ?? Infinity;
+  }
+
+  /** The lowest timestamp that the input may still receive after a higher one, or Infinity. */
+  lowestUnorderedFor(input: TaskInput): number {
+    let lowest = Infinity;
+    for (const send of this.sends)
+      if (send.lowestUnordered < lowest && !isReceived(send, input)) lowest = send.lowestUnordered;
+    return lowest;
   }
 
   forgetReceived(inputs: readonly TaskInput[]): void {

@@ -41,6 +41,8 @@ export interface TaskInput {
   received: number;
   /** The records before this offset are processed and committed. -1 until the task runs. */
   committed: number;
+  /** The input counts as lagging before this offset, even if no fetch has reported it. */
+  awaitedEnd: number;
 }
 
 /**
@@ -128,7 +130,7 @@ export class LocalTask implements PendingWrites {
   /** Restores in the background, so that the instance stays in its group and runs its other tasks. */
   activate(partitions: readonly AssignedPartition[]): void {
     this.state = 'restoring';
-    this.inputs = partitions.map((partition) => ({ partition, received: -1, committed: -1 }));
+    this.inputs = partitions.map((partition) => ({ partition, received: -1, committed: -1, awaitedEnd: -1 }));
     for (const partition of partitions) partition.isHeld = true;
     this.catchUp(partitions).catch((error: unknown) => {
       if (this.state === 'restoring') this.host.fail(error);
@@ -163,7 +165,10 @@ export class LocalTask implements PendingWrites {
         input.received = position;
         task.add(topic, [], position);
       }
-      task.setLagging(topic, !hasPosition || lastStableOffset < 0 || position < lastStableOffset);
+      task.setLagging(
+        topic,
+        !hasPosition || lastStableOffset < 0 || position < Math.max(lastStableOffset, input.awaitedEnd),
+      );
       if (partition.isHeld && task.buffered(topic) < RECORDS_PER_STEP) this.host.release(partition);
     }
   }

@@ -20,14 +20,16 @@ import type { MemoryBudget } from '../state/memory-budget.ts';
 import type { Storage } from '../state/storage.ts';
 import type { Collector, TaskOffset } from '../task/options.ts';
 import { type LocalTask, RECORDS_PER_STEP, type TaskHost } from './local-task.ts';
+import { LogOffsets } from './log-offsets.ts';
 import type { Settings } from './options.ts';
+import { OrderedInputs } from './ordered-inputs.ts';
 import { Output } from './output.ts';
 import { Purger } from './purger.ts';
 import { RecordLimits } from './record-limits.ts';
 import { isRecoverable, RETRY_BACKOFF_MS, serdeBackOff, untilAvailable } from './retry.ts';
 import type { StateSchemas } from './schemas.ts';
 import { flushOrWaitMs, reportWait } from './slow-calls.ts';
-import { readersOf, stagesOf, undelayedOf, untimedTopicsOf, upstreamOf } from './stages.ts';
+import { orderSensitiveOf, readersOf, stagesOf, undelayedOf, untimedTopicsOf, upstreamOf } from './stages.ts';
 import { TaskManager } from './task-manager.ts';
 import { TimeOrder } from './time-order.ts';
 import { type LiveProgress, UpstreamProgress } from './upstream-progress.ts';
@@ -86,6 +88,7 @@ export class Loop {
   private readonly limits: RecordLimits;
   private readonly purger: Purger;
   private readonly order: TimeOrder;
+  private readonly inputs: OrderedInputs;
   private readonly woken: Condition;
   /** Partitions whose position may be ahead of the committed offset. */
   private readonly started = new WeakSet<AssignedPartition>();
@@ -114,21 +117,39 @@ export class Loop {
       model.repartitionTopics.map(({ name }) => topicName(applicationId, { topic: name, internal: true })),
     );
     this.purger = new Purger(options.admin, env.log, repartitionTopics);
-    this.order = new TimeOrder(env, stagesOf(model, applicationId), repartitionTopics, {
+    const stages = stagesOf(model, applicationId);
+    this.order = new TimeOrder(env, stages, repartitionTopics, {
       send: (record) => this.output.send(record),
       partitionCount: (topic) => this.output.partitionCount(topic),
+    });
+    const untimedTopics = untimedTopicsOf(model, applicationId);
+    const offsets = new LogOffsets(
+      env,
+      options.admin,
+      ({ topic, partition }) => feed.context.cluster.metadata.leaderOf(topic, partition)?.id,
+    );
+    this.inputs = new OrderedInputs(env, {
+      stages,
+      order: this.order,
+      offsets,
+      repartitionTopics,
+      untimedTopics,
+      wake: () => this.wake(),
+      fail: (error) => this.fail(error),
     });
     const warnings = new RefusalLog(env);
     const upstream = upstreamOf(model);
     this.watermarks = new Watermarks(env, {
       upstream,
       undelayed: undelayedOf(model),
+      orderSensitive: orderSensitiveOf(model),
       progress: new UpstreamProgress(
         options.admin,
+        offsets,
         applicationId,
         topics,
         repartitionTopics,
-        untimedTopicsOf(model, applicationId),
+        untimedTopics,
       ),
       timeoutMs: settings.watermarkTimeoutMs,
       liveProgress: (local) => this.liveProgress(local),
@@ -270,6 +291,7 @@ export class Loop {
       this.needsReconcile = false;
       await tasks.reconcile(this.assignment);
       this.watermarks.reconcile([...tasks.tasks.values()], this.assignment);
+      this.inputs.reconcile(this.watermarks.orderedTasks);
     }
     if (this.needsCleanup) await this.cleanUp();
     if (member.needsTurn) return this.yield();
@@ -308,8 +330,9 @@ export class Loop {
       local.add(batch);
     }
     const { running } = this.tasks;
+    this.inputs.update();
     for (const local of running) local.regulate();
-    const count = this.order.process(this.tasks.active);
+    const count = this.order.process(this.tasks.active, (stage) => this.inputs.prepare(stage));
     this.watermarks.advance();
     const [nowMs, overdueMs] = [this.nowMs, context.settings.fetchMaxWaitMs + OVERDUE_FETCH_MS];
     for (const local of running) local.task.punctuate(local.silentMs(nowMs, overdueMs));
@@ -410,7 +433,7 @@ export class Loop {
   /** How long nothing is due unless the loop is woken. */
   private idleMs(): number {
     const wallClockMs = this.env.clock.nowMs();
-    let idleMs = this.watermarks.dueMs - this.nowMs;
+    let idleMs = Math.min(this.watermarks.dueMs, this.inputs.dueMs) - this.nowMs;
     for (const { task, hasInput, isLeftOut } of this.tasks.running) {
       if (isLeftOut) continue;
       if (task.commitNeeded) idleMs = Math.min(idleMs, this.nextCommitMs - this.nowMs);

@@ -79,6 +79,27 @@ export function undelayedOf(model: TopologyModel): Set<number> {
   return new Set(model.subtopologies.flatMap((one) => (usesEventTime(one) || merges(one) ? [] : one.id)));
 }
 
+/**
+ * The sub-topologies whose results show whether time advances before or after the next record. The final results of
+ * windows have the same sequence either way, unless they meet other records or a store.
+ */
+export function orderSensitiveOf({ subtopologies }: TopologyModel): Set<number> {
+  const isSensitive = ({ nodes }: Subtopology): boolean => {
+    const children = nodes.map((node) => (node.kind === 'sink' ? [] : node.children));
+    const hasBranches = children.some(({ length }) => length > 1);
+    const meetsOthers = (node: TopologyNode): boolean =>
+      (node.kind === 'processor' ? node.stores.length > 0 : node.internal) ||
+      children.filter((names) => names.includes(node.name)).length > 1;
+    return nodes.some((node) => {
+      if (node.kind !== 'processor' || node.releases === undefined) return false;
+      return (
+        node.releases === 'records' || hasBranches || nodesFrom(nodes, node.name).slice(1).some(meetsOthers)
+      );
+    });
+  };
+  return new Set(subtopologies.filter(isSensitive).map(({ id }) => id));
+}
+
 /** The input topics whose records reach no event-time operator, by their names in Kafka. */
 export function untimedTopicsOf(model: TopologyModel, applicationId: string): Set<string> {
   return new Set(

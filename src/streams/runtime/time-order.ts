@@ -35,10 +35,10 @@ interface Member {
 export class TimeOrder {
   /** Whether records were held back in the last step, because a task that may have earlier ones was blocked. */
   isWaiting = false;
+  /** By repartition topic. */
+  readonly inFlight = new Map<string, InFlight>();
   private readonly env: Env;
   private readonly outputs: ReadonlyMap<Stage, MergedOutput>;
-  /** By repartition topic. */
-  private readonly inFlight = new Map<string, InFlight>();
   private readonly repartitionTopics: ReadonlySet<string>;
   private readonly collector: Collector;
   /** How long a task has held back the others. From {@link MAX_WAIT_MS}, they ignore it until it has caught up. */
@@ -104,7 +104,7 @@ export class TimeOrder {
   }
 
   /** Gives the running tasks their turn. Returns the number of records processed. */
-  process(active: readonly LocalTask[]): number {
+  process(active: readonly LocalTask[], beforeStage?: (stage: Stage) => void): number {
     const nowMs = this.env.clock.monotonicMs();
     const elapsedMs = this.isWaiting ? Math.min(nowMs - this.lastStepMs, MAX_STEP_MS) : 0;
     this.lastStepMs = nowMs;
@@ -112,6 +112,7 @@ export class TimeOrder {
     let count = 0;
     const others = new Set(active.filter(({ state }) => state === 'running'));
     for (const [stage, output] of this.outputs) {
+      beforeStage?.(stage);
       const tasks = tasksOf(stage, active);
       for (const local of tasks) others.delete(local);
       for (const group of stage.isMerged ? [tasks] : tasks.map((local) => [local])) {

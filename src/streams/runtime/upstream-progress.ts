@@ -2,7 +2,6 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { CommittedOffset } from '../../clients/kafka/admin/group-offsets.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { AssignedTask, TaskAssignment } from '../assignment/assignor.ts';
 import type { Layout } from '../assignment/layout.ts';
 import {
@@ -12,6 +11,7 @@ import {
   NEXT_ENTRY,
 } from '../task/offset-metadata.ts';
 import type { TaskOffset } from '../task/options.ts';
+import { LOOKUP_CALL, type LogOffsets } from './log-offsets.ts';
 
 /** How far a task is, whichever instance runs it. */
 export interface TaskProgress extends AssignedTask {
@@ -41,11 +41,10 @@ export interface LiveProgress extends Pick<TaskProgress, 'unsentTime'> {
   readonly positions: readonly TaskOffset[];
 }
 
-const CALL = { timeoutMs: 3000 };
-
 /** Looks up how far the tasks of an application are. */
 export class UpstreamProgress {
   private readonly admin: Admin;
+  private readonly offsets: LogOffsets;
   private readonly applicationId: string;
   private readonly layout: Layout;
   private readonly repartitionTopics: ReadonlySet<string>;
@@ -54,12 +53,14 @@ export class UpstreamProgress {
 
   constructor(
     admin: Admin,
+    offsets: LogOffsets,
     applicationId: string,
     layout: Layout,
     repartitionTopics: ReadonlySet<string>,
     untimedTopics: ReadonlySet<string>,
   ) {
     this.admin = admin;
+    this.offsets = offsets;
     this.applicationId = applicationId;
     this.layout = layout;
     this.repartitionTopics = repartitionTopics;
@@ -92,18 +93,18 @@ export class UpstreamProgress {
     await this.findNewPartitions(tasks);
     const { admin, applicationId } = this;
     const isLive = tasks.every(({ id }) => live.get(id) !== undefined);
-    const groups = isLive ? undefined : await admin.listConsumerGroupOffsets([applicationId], CALL);
+    const groups = isLive ? undefined : await admin.listConsumerGroupOffsets([applicationId], LOOKUP_CALL);
     const positions = new Map<string, CommittedOffset | TaskOffset>(groups?.get(applicationId) ?? []);
     for (const one of live.values())
       for (const position of one?.positions ?? []) positions.set(partitionKey(position), position);
     const inputs = tasks
       .flatMap((task) => this.inputsOf(task))
       .filter(({ topic }) => !this.untimedTopics.has(topic));
-    const highWatermarks = await this.offsets(inputs, 'latest');
+    const highWatermarks = await this.offsets.list(inputs, 'latest');
     const unread = inputs.filter(
       (one) => !positions.has(partitionKey(one)) && highWatermarks.get(partitionKey(one)),
     );
-    const starts = await this.offsets(unread, 'earliest');
+    const starts = await this.offsets.list(unread, 'earliest');
     const progressOf = (task: AssignedTask): TaskProgress => {
       const unsentTime = live.get(task.id)?.unsentTime ?? Infinity;
       const ends: RepartitionInput[] = [];
@@ -134,21 +135,8 @@ export class UpstreamProgress {
       tasks.flatMap((task) => (this.inputsOf(task).length === 0 ? this.sourcesOf(task) : [])),
     );
     if (grown.size === 0) return;
-    for (const [topic, { partitions }] of await this.admin.describeTopics([...grown], CALL))
+    for (const [topic, { partitions }] of await this.admin.describeTopics([...grown], LOOKUP_CALL))
       this.partitionCounts.set(topic, partitions.length);
-  }
-
-  /** By partition key. A partition whose leader did not answer is missing. */
-  private async offsets(
-    partitions: readonly TopicPartition[],
-    at: 'earliest' | 'latest',
-  ): Promise<Map<string, number>> {
-    const offsets = new Map<string, number>();
-    if (partitions.length === 0) return offsets;
-    const queries = partitions.map((partition) => ({ at, ...partition }));
-    for (const [key, found] of await this.admin.listOffsets(queries, CALL).settled())
-      if (!(found instanceof KafkaError)) offsets.set(key, found.offset);
-    return offsets;
   }
 
   private sourcesOf({ subtopology }: AssignedTask): readonly string[] {

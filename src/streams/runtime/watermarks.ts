@@ -12,6 +12,7 @@ import type { LiveProgress, TaskProgress, UpstreamProgress } from './upstream-pr
 export interface WatermarksOptions {
   readonly upstream: Upstream;
   readonly undelayed: ReadonlySet<number>;
+  readonly orderSensitive: ReadonlySet<number>;
   readonly progress: UpstreamProgress;
   readonly timeoutMs: number;
   /** Undefined if only the task's commits tell what it has written. */
@@ -44,6 +45,8 @@ interface Reader {
   cycle?: CycleProgress;
   /** Since when the watermark has been behind without rising. */
   heldSinceMs?: number | undefined;
+  /** The watermark's target after the last step. */
+  target?: number;
   /** For a task that is not running, its changelog offsets at the last lookup. */
   offsetSum?: number;
 }
@@ -107,6 +110,14 @@ export class Watermarks {
     return Math.min(...(this.isAlone ? this.readers : []).map((one) => one.heldSinceMs ?? Infinity));
   }
 
+  /** The tasks whose watermarks follow their inputs, and their upstream tasks. */
+  get orderedTasks(): LocalTask[] {
+    const following = this.locals.filter(({ task }) => task.watermark.followsInputs);
+    return this.locals.filter((local) =>
+      following.some((reader) => reader === local || this.feeds(local.assigned, reader.assigned)),
+    );
+  }
+
   /** For the metrics. An instance that runs all upstream tasks shows a watermark only while it is behind. */
   statusOf(local: LocalTask): { readonly watermark?: number; readonly watermarkHeldBy?: string } {
     const reader = this.readers.find((one) => one.local === local);
@@ -125,7 +136,7 @@ export class Watermarks {
 
   /** Call it when the local tasks or the assignment have changed. */
   reconcile(locals: readonly LocalTask[], assignment: TaskAssignment): void {
-    const { upstream, undelayed, progress } = this.options;
+    const { upstream, undelayed, orderSensitive, progress } = this.options;
     this.readers = locals
       .filter(({ assigned }) => upstream.has(assigned.subtopology))
       .map((local) => this.readers.find((one) => one.local === local) ?? { local, pending: [], lookup: 0 });
@@ -143,6 +154,10 @@ export class Watermarks {
       task.watermark.followsRecords =
         task.topics.length === 1 &&
         feeding.every((one) => one.partition === 0 && undelayed.has(one.subtopology));
+      task.watermark.followsInputs =
+        !task.watermark.followsRecords &&
+        orderSensitive.has(assigned.subtopology) &&
+        [assigned, ...feeding].every(isLocal);
     }
   }
 
@@ -157,14 +172,14 @@ export class Watermarks {
         ends.every(({ topic, end }) => task.nextOffset(topic) >= end),
       );
       const next = pending.splice(0, index + 1).at(-1);
-      const { target } = task.watermark;
       if (next !== undefined) {
         assert(next.lookup > reader.lookup, 'watermarks are applied in the order of their lookups');
         reader.lookup = next.lookup;
         // An upstream record from the future that never reaches this task must not close its later windows.
         task.raiseWatermark(Math.min(next.time, task.unlimitedTime), next.mayFlush);
       }
-      const sinceMs = task.watermark.target > target ? undefined : reader.heldSinceMs;
+      const sinceMs = task.watermark.target === reader.target ? reader.heldSinceMs : undefined;
+      reader.target = task.watermark.target;
       reader.heldSinceMs = isHeldBack(local) ? (sinceMs ?? this.env.clock.monotonicMs()) : undefined;
     }
   }

@@ -8,6 +8,7 @@ import type { InputRecord, StreamRecord } from '../core/record.ts';
 import { SchemaNotLoaded, watchSchemas } from '../core/state-serdes.ts';
 import type { AnySerde } from '../core/topic.ts';
 import type { DeferredQueue } from './deferred.ts';
+import { Disorder } from './disorder.ts';
 import { FUTURE_WARNING_MS } from './dropped.ts';
 import { type KeySchemaCheck, keySchemaCheck } from './key-schema-check.ts';
 import { partitionerCheck } from './partitioner-check.ts';
@@ -70,6 +71,16 @@ export class InputQueue {
   turn = 0;
   /** The first record, deserialized. Set by {@link prepare}. */
   head: StreamRecord | undefined;
+  /** The records from this offset on must wait, because an empty input may have earlier ones. */
+  checkedEnd = Infinity;
+  /** Whether its records reach an event-time operator. */
+  isTimed = true;
+  /** The lowest timestamp of the records in order that are not queued yet, or Infinity if there are none. */
+  timeIfEmpty = -1;
+  /** The lowest timestamp that upstream tasks can still add behind the queued records. */
+  upstreamTime = Infinity;
+  /** Undefined if the application has no watermarks. */
+  private readonly disorder: Disorder | undefined;
   private readonly batches: (readonly InputRecord[])[] = [];
   private index = 0;
   /** Timestamps up to this one are not in the future, so that most records need no look at the clock. */
@@ -95,6 +106,7 @@ export class InputQueue {
     this.decodeValue = decoderOf(node.value, topic, 'value', scope.options.log);
     this.checkKey = keySchemaCheck(scope.options, node);
     this.checkPartitioner = partitionerCheck(scope.options, node);
+    this.disorder = scope.options.watermarked?.size ? new Disorder() : undefined;
     this.source = source;
     this.wake = wake;
   }
@@ -108,10 +120,28 @@ export class InputQueue {
     return this.decoding !== undefined;
   }
 
+  get isChecked(): boolean {
+    return this.checkedEnd === Infinity || (this.offset ?? 0) < this.checkedEnd;
+  }
+
+  /** The highest timestamp of the processed records and, without an extractor, of the queued ones. */
+  get newestTime(): number {
+    return Math.max(this.partitionTime, this.disorder?.newest ?? -1);
+  }
+
+  /** The lowest timestamp that event-time operators must still expect from this input, or Infinity. */
+  get lowestTime(): number {
+    if (!this.isTimed) return Infinity;
+    const next =
+      this.head?.timestamp ?? Math.max(this.partitionTime, this.size === 0 ? this.timeIfEmpty : -1);
+    return Math.min(next - (this.disorder?.ms ?? 0), this.upstreamTime);
+  }
+
   add(records: readonly InputRecord[], nextOffset: number | undefined): void {
     const last = records.at(-1);
     this.endOffset = nextOffset ?? (last === undefined ? this.endOffset : last.offset + 1);
     if (last === undefined) return;
+    if (this.disorder !== undefined) this.measure(this.disorder, records);
     this.batches.push(records);
     this.size += records.length;
   }
@@ -166,6 +196,12 @@ export class InputQueue {
     return input;
   }
 
+  /** An extracted timestamp is known only for the first record, so the previous records have to predict the disorder. */
+  private measure(disorder: Disorder, records: readonly InputRecord[]): void {
+    if (this.size === 0 && !this.lagging) disorder.resume(this.scope.options.wallClock());
+    if (this.node.timestamp === undefined) for (const { timestamp } of records) disorder.observe(timestamp);
+  }
+
   private awaitParts(input: InputRecord, key: unknown, value: unknown): void {
     this.decoding = 'pending';
     const end = (apply: () => void): void => {
@@ -199,6 +235,7 @@ export class InputQueue {
     }
     this.checkKey?.(input, key);
     this.checkPartitioner?.(input, key);
+    if (this.node.timestamp !== undefined) this.disorder?.observe(record.timestamp);
     this.head = record;
   }
 

@@ -81,7 +81,9 @@ export class Nodes {
     let lowest = Infinity;
     for (const { node, queue } of holders) {
       lowest = Math.min(lowest, queue?.lowestTimestamp ?? Infinity);
-      for (const name of node.kind === 'processor' ? node.stores : [])
+      // A lookup only reads its table, whose cache holds none of the stream's records.
+      if (node.kind !== 'processor' || node.skippable === true) continue;
+      for (const name of node.stores)
         lowest = Math.min(lowest, this.stores.get(name)?.context.cached?.lowestTimestamp ?? Infinity);
     }
     return lowest;
@@ -256,6 +258,8 @@ class RunningNode implements ProcessorContext {
       scope.handle('PROCESSING', this.site, error);
     };
     const onResult = (result: T): void => {
+      if (scope.watermark.followsInputs && this.node.kind !== 'sink')
+        scope.watermark.apply(this.nodes.lowestHeld, record.timestamp);
       scope.input = input;
       scope.record = record;
       scope.changes++;

@@ -182,6 +182,24 @@ export class Task {
     });
   }
 
+  /** The lowest timestamp that the task can still write to a repartition topic, or Infinity. */
+  lowestOutput(): number {
+    const { watermark, streamTime } = this;
+    // Deserializes the first records.
+    this.nextTimestamp();
+    const time = Math.min(this.lowestInput(), this.lowestUnsent);
+    const { delayMs } = watermark;
+    const holdsResults = streamTime >= 0 && (delayMs > 0 || watermark.pendingTime >= 0);
+    return (holdsResults ? Math.min(time, streamTime, watermark.time) : time) - delayMs;
+  }
+
+  input(topic: string): InputQueue {
+    const queue = this.inputs.get(topic);
+    if (queue === undefined)
+      throw new StreamsError('INVALID_ARGUMENT', `the task does not read the topic ${topic}`);
+    return queue;
+  }
+
   /** The offset of the next record to process, or -1 if it is unknown. */
   nextOffset(topic: string): number {
     return this.input(topic).offset ?? -1;
@@ -386,9 +404,14 @@ export class Task {
         record = head;
       }
     }
-    if (next === undefined || record === undefined || record.timestamp > until) return false;
-    for (const work of next.source.waitsFor) if (work.size > 0) return false;
+    if (next === undefined || record === undefined || record.timestamp > until || !next.isChecked)
+      return false;
     const { scope, watermark } = this;
+    if (watermark.followsInputs && next.isTimed) {
+      watermark.target = Math.max(watermark.target, this.lowestInput());
+      this.applyWatermark();
+    }
+    for (const work of next.source.waitsFor) if (work.size > 0) return false;
     scope.input = next.shift();
     next.turn = this.turns++;
     if (record.timestamp > next.partitionTime) next.partitionTime = record.timestamp;
@@ -399,6 +422,12 @@ export class Task {
     scope.metrics.processed++;
     this.punctuateStreamTime();
     return true;
+  }
+
+  private lowestInput(): number {
+    let lowest = Infinity;
+    for (const queue of this.queues) lowest = Math.min(lowest, queue.lowestTime);
+    return lowest;
   }
 
   /** Returns false if asynchronous work is in flight. A flush forwards, which can fill caches again. */
@@ -440,13 +469,6 @@ export class Task {
     scope.streamTime = Math.max(scope.streamTime, time);
     scope.times.set(IDLE_TIME, Math.max(time, scope.times.get(IDLE_TIME) ?? time));
     for (const advance of this.nodes.idleCallbacks) advance(time);
-  }
-
-  private input(topic: string): InputQueue {
-    const queue = this.inputs.get(topic);
-    if (queue === undefined)
-      throw new StreamsError('INVALID_ARGUMENT', `the task does not read the topic ${topic}`);
-    return queue;
   }
 
   private guarded<T>(work: () => T): T {

@@ -46,6 +46,8 @@ export class Watermark {
   target: number;
   /** Whether all input passes through one chain of tasks, so that each record also tells how far they are. */
   followsRecords = false;
+  /** Whether it rises before each record, to the lowest timestamp that the task's inputs can still have. */
+  followsInputs = false;
   /** False if one instance orders all input, so that a stream-time punctuator can run between the records. */
   limitsPunctuators = true;
   private readonly times: Map<string, number>;
@@ -63,6 +65,11 @@ export class Watermark {
   /** The highest timestamp that an operator has seen beyond the watermark, or -1. */
   get pendingTime(): number {
     return this.clocks.reduce((time, { pendingTime }) => Math.max(time, pendingTime), -1);
+  }
+
+  /** How far the timestamps of the task's output to repartition topics can lag behind its time. */
+  get delayMs(): number {
+    return Math.max(0, ...this.delays.values());
   }
 
   /** Sets the time without running any operator. */
@@ -101,20 +108,25 @@ export class Watermark {
   }
 
   /**
-   * Advances the operators towards `target`, parents first, and returns whether `time` has risen. None passes a record
-   * that is still held in front of it, so the next call may continue. Stores expire entries last.
+   * Advances the operators towards `target` but not past `until`, parents first, and returns whether `time` has risen.
+   * None passes a record that is still held in front of it, so the next call may continue. Stores expire entries last.
    */
-  apply(lowestHeld: () => number): boolean {
-    let time = this.target;
+  apply(lowestHeld: () => number, until = Infinity): boolean {
+    let limit = Math.min(this.target, until);
+    let time = limit;
     for (const clock of this.clocks) {
       assert(clock.watermark >= this.time, 'stores expire nothing that an operator keeps open');
       assert(clock.watermark <= this.target, 'no operator passes the time that upstream tasks have reached');
-      time = Math.min(time, clock.lowestHeld() - 1);
-      if (clock.watermark >= time) continue;
+      const own = Math.min(limit, clock.lowestHeld() - 1);
       const { pendingTime } = clock;
-      clock.watermark = time;
-      if (pendingTime <= time) this.times.delete(clock.entry);
-      if (pendingTime >= 0) clock.advance(Math.min(pendingTime, time));
+      time = Math.min(time, own);
+      // Its children must not pass the results that it has yet to release.
+      if (pendingTime > own) limit = own;
+      if (clock.watermark >= own) continue;
+      clock.watermark = own;
+      if (pendingTime < 0) continue;
+      if (pendingTime <= own) this.times.delete(clock.entry);
+      clock.advance(Math.min(pendingTime, own));
     }
     time = Math.min(time, lowestHeld() - 1);
     if (time <= this.time) return false;

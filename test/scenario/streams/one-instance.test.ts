@@ -278,7 +278,7 @@ describe('the watermark of one instance', () => {
     await app.stop();
   });
 
-  for (const lookups of [1, 2, 3])
+  for (const lookups of [1, 2])
     withBroker(`does not pass the results that a stop during lookup ${lookups} emits`, async (setup) => {
       const built = topology((from) => {
         const finals = perSecond(from.stream(clicks)).emitOnClose().count({ name: 'views' }).toStream();
@@ -291,7 +291,8 @@ describe('the watermark of one instance', () => {
       });
       const app = await start(setup, { clicks: 2, taps: 2 }, built);
       const lookUp = mock.method(UpstreamProgress.prototype, 'lookUp');
-      await setup.producer.sendMany([click(0, 0), click(0, 9000), { ...click(0, 9000), topic: 'taps' }]);
+      // The clicks are out of order, so that only a lookup closes their window.
+      await setup.producer.sendMany([click(0, 9000), click(0, 0), { ...click(0, 9000), topic: 'taps' }]);
       while (lookUp.mock.callCount() < lookups) await setup.cluster.sim.advance(0.1);
       lookUp.mock.restore();
       await app.stop();

@@ -95,6 +95,7 @@ describe('the watermarks of an instance', () => {
     const watermarks = new Watermarks(manual.env, {
       upstream: new Map([[1, new Set([0])]]),
       undelayed: new Set(),
+      orderSensitive: new Set(),
       progress: progress as never,
       timeoutMs: 2000,
       liveProgress: () => undefined,

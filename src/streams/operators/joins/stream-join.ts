@@ -119,6 +119,7 @@ export function joinStreams(
         isLeft ? stores.right : stores.left,
         ...(stores.unmatched === undefined ? [] : [stores.unmatched]),
       ],
+      releases: stores.unmatched && 'records',
       create(context) {
         const join = joinOf(context);
         return { process: (record) => join.process(isLeft, record) };

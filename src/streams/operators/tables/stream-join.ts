@@ -53,6 +53,7 @@ export function joinStreamTable(
     stores: bufferSpec === undefined ? rows.stores : [bufferSpec, ...rows.stores],
     skippable: bufferSpec === undefined,
     forwardsStream: true,
+    releases: bufferSpec && 'records',
     create(context) {
       const get = rows.open(context);
       const emit = emitter(context, isLeft, joiner);

@@ -117,6 +117,7 @@ function addInputs(
         name: input.name,
         parents: [input.parent],
         stores,
+        releases: options.emitOnClose === true ? 'windows' : undefined,
         create: (context) => create(context, input),
       });
   };

@@ -52,6 +52,7 @@ export function suppress(table: AggregatedTable, options: SuppressOptions): Tabl
     name,
     parents: [table.name],
     stores: [spec],
+    releases: limits.final ? 'windows' : 'records',
     create: (context) => new Suppression(context, context.store(spec), limits, loggedOldValue),
   });
 

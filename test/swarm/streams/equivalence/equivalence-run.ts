@@ -20,7 +20,7 @@ import { AvroFormat, plainSerdes } from './formats.ts';
 import { type GeneratedTopology, generateTopology } from './generator.ts';
 import { Instance } from './instance.ts';
 import { CURRENT, type Library } from './library.ts';
-import { differenceOf, referenceResult, resultOf } from './results.ts';
+import { differenceOf, referenceResult, referenceSequences, resultOf, sequencesOf } from './results.ts';
 import { describeStep, drawScript, type Fault, type Input, type Script, type Step } from './script.ts';
 
 const IDLE_TIMEOUT_MS = 800;
@@ -59,6 +59,8 @@ class EquivalenceRun implements SystemRun {
   private readonly drawn: Script;
   private readonly avro: AvroFormat | undefined;
   private readonly options: Partial<StreamsOptions>;
+  /** Whether each key's sequence of results is compared. Such a run has one instance, which keeps running. */
+  private readonly isOrdered: boolean;
   private readonly partitions: number;
   private readonly instances: readonly Instance[];
   private readonly env: Env;
@@ -79,15 +81,20 @@ class EquivalenceRun implements SystemRun {
     this.random = random;
     this.upgrade = upgrade;
     this.library = upgrade?.from ?? CURRENT;
+    const isOrdered = random.branch('order').chance(0.2) && upgrade === undefined;
+    this.isOrdered = isOrdered;
     const exactlyOnce = random.chance(0.7);
-    const hasIdleTimeout = random.chance(0.25) && upgrade === undefined;
+    const hasIdleTimeout = random.chance(0.25) && upgrade === undefined && !isOrdered;
     // With the idle timeout, the grace period has to cover the time that a record takes to reach its first task.
     const [forTopology, graceMs] = [random.fork(), hasIdleTimeout ? 500 : pick(random, [0, 0, 100, 500])];
     this.generated = generateTopology(
       forTopology,
-      upgrade ? FOR_EARLIER_RELEASES : { graceMs, hasOuterJoins: true },
+      upgrade ? FOR_EARLIER_RELEASES : { graceMs, hasOuterJoins: true, isOrdered },
     );
-    this.avro = random.chance(0.5) && upgrade?.hasAvro !== false ? new AvroFormat(random.fork()) : undefined;
+    this.avro =
+      random.chance(0.5) && upgrade?.hasAvro !== false && !isOrdered
+        ? new AvroFormat(random.fork())
+        : undefined;
     this.partitions = pick(random, [2, 3, 4]);
     this.options = {
       exactlyOnce,
@@ -98,14 +105,14 @@ class EquivalenceRun implements SystemRun {
       maxPartitionFetchBytes: pick(random, [300, 100_000, 100_000]),
       stateDirectory: random.chance(0.3) ? '/state' : undefined,
     };
-    const instances = pick(random, upgrade ? [1, 2, 2, 3] : [1, 1, 1, 2, 2, 3]);
+    const instances = isOrdered ? 1 : pick(random, upgrade ? [1, 2, 2, 3] : [1, 1, 1, 2, 2, 3]);
     this.instances = Array.from({ length: instances }, (_, index) => {
       const directory = new StateDirectory();
       return new Instance(world, `instance${index}`, (env) => this.createStreams(env, directory));
     });
     // Without transactions, a crash repeats records.
     const possible: Fault[] = exactlyOnce ? ['kill', 'kill', 'stop', 'pause'] : ['stop'];
-    const faults = random.chance(0.85) ? possible : [];
+    const faults = random.chance(0.85) && !isOrdered ? possible : [];
     const forScript = random.fork();
     // An earlier release drops bursts. Without a watermark, the idle timeout does not wait for an open transaction.
     const hasBursts =
@@ -116,6 +123,8 @@ class EquivalenceRun implements SystemRun {
       instances,
       partitions: this.partitions,
       hasBursts,
+      // The order holds only while a task waits for the withheld records.
+      maxWithholdMs: isOrdered ? 400 : 1700,
       faults,
       hasSchemas: this.avro !== undefined,
       hasUpgrades: upgrade !== undefined,
@@ -130,7 +139,7 @@ class EquivalenceRun implements SystemRun {
     const connection = { bootstrapServers: world.bootstrapServers, lingerMs: 0 };
     this.producer = new Producer(this.env, connection);
     this.transactional = new Producer(this.env, { transactionalId: 'feeder', ...connection });
-    this.description = `${this.generated.name}; ${this.avro?.description ?? 'JSON'}; ${instances} instances, ${this.partitions} partitions, ${JSON.stringify(this.options)}; ${world.description}`;
+    this.description = `${isOrdered ? 'sequences of the ' : ''}${this.generated.name}; ${this.avro?.description ?? 'JSON'}; ${instances} instances, ${this.partitions} partitions, ${JSON.stringify(this.options)}; ${world.description}`;
   }
 
   async start(): Promise<void> {
@@ -158,7 +167,10 @@ class EquivalenceRun implements SystemRun {
     );
     const timestamp = this.eventTime + FOREVER_MS;
     const closing = drawn.closing.map((input) => ({ timestamp, ...input }));
-    const expected = await referenceResult(this.generated, [...this.written, ...closing]);
+    const inputs = [...this.written, ...closing];
+    const expected = await (this.isOrdered
+      ? referenceSequences(this.generated, inputs, this.partitions)
+      : referenceResult(this.generated, inputs));
     tally.results = expected.length;
     if (expected.length < MIN_RESULTS && this.script.calls.length === drawn.steps.length)
       throw new InvariantViolation('the reference has results', `it has ${expected.length}`);
@@ -190,7 +202,7 @@ class EquivalenceRun implements SystemRun {
     const rows = records.flatMap((record) =>
       record?.state === 'committed' ? { key: textOf(record.raw.key), value: textOf(record.raw.value) } : [],
     );
-    return resultOf(this.generated, rows);
+    return this.isOrdered ? sequencesOf(rows) : resultOf(this.generated, rows);
   }
 
   private async runScript(): Promise<void> {

@@ -17,6 +17,8 @@ interface Context extends ItemSerdes {
   readonly from: Sources;
   /** Stands for a call to another service. */
   delay(): Promise<void>;
+  /** Selects the keys that reach the windows or the join. Default: all. */
+  readonly includes?: ((key: Item) => boolean) | undefined;
 }
 
 export interface GeneratedTopology {
@@ -36,6 +38,8 @@ interface GeneratorOptions {
   readonly graceMs: number;
   /** Whether joins of streams may be left or outer joins. */
   readonly hasOuterJoins: boolean;
+  /** Whether each key's sequence of results must be defined, which excludes steps that reorder records. */
+  readonly isOrdered?: boolean;
 }
 
 type Items = Stream<Item, Item, Part>;
@@ -81,20 +85,24 @@ const STEPS = {
   },
 } satisfies Record<string, (items: Items, context: Context, salt: number) => Items>;
 
+const ORDERED_STEPS = ['rekey', 'call'] as const;
+const ALL_STEPS = [...ORDERED_STEPS, 'toTable', 'uneven branches'] as const;
+
 /** A topic's records after up to three steps, the last of which changes their keys. */
-function drawStream(random: SimRandom, name: string, isRekeyed: boolean) {
+function drawStream(random: SimRandom, name: string, isRekeyed: boolean, isOrdered = false) {
   const steps: (keyof typeof STEPS)[] = [];
   if (isRekeyed) {
     while (steps.length < 2 && random.chance(0.35))
-      steps.push(pick(random, ['rekey', 'call', 'toTable', 'uneven branches'] as const));
+      steps.push(pick(random, isOrdered ? ORDERED_STEPS : ALL_STEPS));
     steps.push(pick(random, ['selectKey', 'rekey', 'repartition'] as const));
   }
   return {
     name: [name, ...steps].join(' > '),
     build(context: Context): Items {
-      const { from, key, value } = context;
+      const { from, key, value, includes } = context;
       const source = from.stream(topic(name, { key, value })).filter(isComplete);
-      return steps.reduce<Items>((items, step, index) => STEPS[step](items, context, index + 1), source);
+      const all = steps.reduce<Items>((items, step, index) => STEPS[step](items, context, index + 1), source);
+      return includes === undefined ? all : all.filter((record) => includes(record.key));
     },
   };
 }
@@ -135,10 +143,18 @@ function windowedAggregate(random: SimRandom, { graceMs }: GeneratorOptions): Ge
   };
 }
 
-function streamJoin(random: SimRandom, { graceMs, hasOuterJoins }: GeneratorOptions): GeneratedTopology {
+function streamJoin(
+  random: SimRandom,
+  { graceMs, hasOuterJoins, isOrdered }: GeneratorOptions,
+): GeneratedTopology {
   const isRekeyed = random.chance(0.7);
-  const [left, right] = [drawStream(random, LEFT, isRekeyed), drawStream(random, RIGHT, random.chance(0.5))];
-  const kind = hasOuterJoins ? pick(random, ['join', 'leftJoin', 'outerJoin']) : 'join';
+  const [left, right] = [
+    drawStream(random, LEFT, isRekeyed, isOrdered),
+    drawStream(random, RIGHT, random.chance(0.5), isOrdered),
+  ];
+  const kind = hasOuterJoins
+    ? pick(random, [...(isOrdered ? [] : ['join']), 'leftJoin', 'outerJoin'])
+    : 'join';
   return {
     name: `${kind} (grace ${graceMs}) of ${left.name} and ${right.name}`,
     inputs: { [LEFT]: 'stream', [RIGHT]: 'stream' },
@@ -224,6 +240,7 @@ function regroup(table: Table<Item, Item>, { key, result }: Context): Table<Item
 }
 
 export function generateTopology(random: SimRandom, options: GeneratorOptions): GeneratedTopology {
+  if (options.isOrdered) return streamJoin(random, options);
   const kinds = [
     windowedAggregate,
     windowedAggregate,

@@ -55,6 +55,7 @@ export interface ScriptOptions {
   readonly partitions: number;
   /** Whether the records of one partition can reach the application long before earlier ones of another. */
   readonly hasBursts: boolean;
+  readonly maxWithholdMs: number;
   readonly faults: readonly Fault[];
   readonly hasSchemas: boolean;
   readonly hasUpgrades: boolean;
@@ -92,7 +93,10 @@ export function drawScript(random: SimRandom, generated: GeneratedTopology, opti
       kind === 'write' ? { kind, ...burst } : { kind, openMs: pick(random, [0, 0, 300]), ...burst };
     if (kind !== 'write' && random.chance(0.5)) return [write];
     const [topic, partition] = [pick(random, changing), random.below(options.partitions)];
-    return [{ kind: 'withhold', topic, partition, forMs: 200 + random.below(1500) }, write];
+    return [
+      { kind: 'withhold', topic, partition, forMs: 200 + random.below(options.maxWithholdMs - 200) },
+      write,
+    ];
   };
   const steps: Step[] = [];
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import * as serdes from '../../../src/clients/kafka/common/serde.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import * as streams from '../../../src/streams/index.ts';
+import { cellName } from '../../compat/comparison/cells.ts';
+import type { StreamsCell } from '../../compat/comparison/streams/conditions.ts';
+import { observe } from '../../compat/comparison/streams/observe.ts';
+import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+
+const CELL: StreamsCell = {
+  operator: 'left join',
+  position: 'direct',
+  partitions: 'three with an empty one',
+  arrival: 'backlog',
+  timestamps: 'ordered',
+  guarantee: 'at least once',
+};
+const run = (changes: Partial<StreamsCell>) => observe({ ...CELL, ...changes }, { ...streams, ...serdes }, 1);
+
+describe('one instance', () => {
+  for (const changes of [
+    { position: 'direct' },
+    { position: 'after merge and a call' },
+    { position: 'after rekey and a lookup', arrival: 'burst' },
+    { operator: 'suppress with a time limit', position: 'after two rekeys', arrival: 'long backlog' },
+    {
+      operator: 'window store',
+      position: 'after rekey',
+      partitions: 'three with a quiet one',
+      arrival: 'live',
+    },
+  ] as const)
+    it(`gives each key the results of testStreams in their order (${cellName(changes)})`, async () => {
+      const { wrongKeys, late } = await run(changes);
+      assert.deepEqual({ wrongKeys, late }, { wrongKeys: 0, late: 0 });
+    });
+
+  for (const position of ['after merge', 'after rekey'] as const)
+    it(`drops no part of an unordered backlog ${position}`, async () => {
+      const { late } = await run({
+        operator: 'final windows merged with their input',
+        position,
+        timestamps: 'unordered',
+      });
+      assert.equal(late, 0);
+    });
+});
+
+describe('a left join', () => {
+  async function start({ env, producer }: OneBroker) {
+    const texts = { key: serdes.stringSerde, value: serdes.stringSerde };
+    const results: unknown[] = [];
+    const built = streams.topology((from) => {
+      from
+        .stream(streams.topic('pings', texts))
+        .leftJoin(from.stream(streams.topic('replies', texts)), (ping, reply) => `${ping} ${reply}`, {
+          withinMs: 100,
+          logged: false,
+        })
+        .forEach(({ value }) => void results.push(value));
+    });
+    const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app' });
+    void app.run();
+    await app.caughtUp();
+    const send = (topic: string, timestamp: number, sender = producer) =>
+      sender.send({ topic, partition: 0, key: 'device', value: `${timestamp}`, timestamp });
+    return { app, results, send };
+  }
+
+  withBroker('waits a second for an open transaction, and then keeps its windows open', async (setup) => {
+    const { sim } = setup.cluster;
+    await setup.admin.createTopics([{ name: 'pings' }, { name: 'replies' }]);
+    const { app, results, send } = await start(setup);
+    const slow = new Producer(setup.env, { transactionalId: 'slow', ...CONNECTION });
+    await slow.initTransactions();
+    await slow.transaction(async () => {
+      await send('replies', 1000, slow);
+      for (const timestamp of [1010, 5000]) await send('pings', timestamp);
+      await sim.advance(800);
+      assert.equal(app.metrics().processed, 0);
+      await sim.advance(400);
+      assert.equal(app.metrics().processed, 2);
+    });
+    await sim.advance(500);
+    assert.deepEqual(results, ['1010 1000']);
+  });
+
+  withBroker('is not delayed by an offline partition of another task', async (setup) => {
+    const { admin, cluster } = setup;
+    // Creates the offsets topic on the broker that stays.
+    await admin.listConsumerGroupOffsets(['app']);
+    await cluster.startBroker(2);
+    await cluster.sim.advance(500);
+    await admin.createTopics(['pings', 'replies'].map((name) => ({ name, assignments: [[1], [2]] })));
+    const { results, send } = await start(setup);
+    cluster.kill(2);
+    await send('pings', 0);
+    await cluster.sim.advance(1200);
+    for (let count = 1; count <= 30; count++) {
+      await send('pings', count * 1000);
+      await cluster.sim.advance(300);
+      assert.equal(results.length, count);
+    }
+  });
+});
