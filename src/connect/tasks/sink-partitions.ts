@@ -1,7 +1,7 @@
 import type { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import { Handlers } from '../../clients/kafka/handlers/handlers.ts';
 import type { SinkCheckpoint } from '../core/connector.ts';
-import { warningOnce } from '../core/warnings.ts';
+import { warnOfDefault } from '../core/warnings.ts';
 import type { RecreatedTopics } from './recreated-topics.ts';
 import type { RetainedNames } from './retained-names.ts';
 import { retryDelayMs, type Session } from './session.ts';
@@ -32,7 +32,12 @@ export class SinkPartitions {
     this.recreated = recreated;
     Handlers.of(consumer).feed.context.onOutOfRange = (place, warning) => {
       this.gaps.add(partitionKey(place));
-      warningOnce(session.context)(`${warning}. A copy of a table needs a new snapshot`);
+      session.context.log.info(warning);
+      warnOfDefault(
+        session.context,
+        'consumer.override.auto.offset.reset',
+        `Records of ${place.topic} were skipped, usually because they were deleted before they were read. A copy of a table needs a new snapshot. Increase the topic's retention, or set consumer.override.auto.offset.reset=earliest to accept this.`,
+      );
     };
   }
 

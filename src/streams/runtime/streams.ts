@@ -242,6 +242,8 @@ export class Streams<T = unknown> implements AsyncDisposable {
     );
     consumer.subscribe(topics.subtopologies.flatMap(({ sources }) => sources));
     const { feed } = Handlers.of(consumer);
+    // The reset policy is not the application's choice.
+    feed.context.onOutOfRange = (_, warning) => env.log.warn(warning);
     const loop: Loop = new Loop(env, {
       model,
       settings,

@@ -181,19 +181,24 @@ describe('a sink with large records', () => {
     });
 });
 
-withTasks("a sink's status names deleted records and ignored tombstones", async (bench) => {
-  await endpoint(bench, () => 200);
-  await send(bench, numbers(1));
-  const first = bench.start(bench.host([httpSink]), HTTP);
-  await bench.until(async () => (await committed(bench)) === 1);
-  await first.stop();
-  await send(bench, numbers(2));
-  await bench.producer.send({ topic: 'data', value: null });
-  await bench.admin.deleteRecords([{ topic: 'data', partition: 0, beforeOffset: 3 }]);
-  const second = bench.start(bench.host([httpSink]), HTTP);
-  await bench.until(async () => (await committed(bench)) === 4);
-  assert.match(
-    `${second.progressReport().warnings}`,
-    /Tombstones in data .*offset 1 is not in the log of data-0/,
-  );
-});
+for (const [subject, settings, expected] of [
+  ['deleted records and ignored tombstones', {}, /Tombstones in data .*Records of data were skipped/],
+  [
+    'no deleted records if it has a reset policy',
+    { 'consumer.override.auto.offset.reset': 'earliest' },
+    /^Tombstones in data (?!.*deleted)/,
+  ],
+] as const)
+  withTasks(`a sink's status names ${subject}`, async (bench) => {
+    await endpoint(bench, () => 200);
+    await send(bench, numbers(1));
+    const first = bench.start(bench.host([httpSink]), HTTP);
+    await bench.until(async () => (await committed(bench)) === 1);
+    await first.stop();
+    await send(bench, numbers(2));
+    await bench.producer.send({ topic: 'data', value: null });
+    await bench.admin.deleteRecords([{ topic: 'data', partition: 0, beforeOffset: 3 }]);
+    const second = bench.start(bench.host([httpSink]), { ...HTTP, ...settings });
+    await bench.until(async () => (await committed(bench)) === 4);
+    assert.match(`${second.progressReport().warnings}`, expected);
+  });

@@ -74,3 +74,29 @@ withBroker(
     }
   },
 );
+
+for (const [policy, options, count] of [
+  ['the default', {}, 1],
+  ['an explicit', { autoOffsetReset: 'latest' }, 0],
+] as const)
+  withBroker(
+    `a consumer with ${policy} reset policy logs each gap, and ${count} warnings`,
+    async ({ env, admin, producer }) => {
+      await admin.createTopics([{ name: 'trimmed', partitions: 3 }]);
+      const places = [0, 1, 2].map((partition) => ({ topic: 'trimmed', partition }));
+      await producer.sendMany(places.map((place) => ({ ...place, value: 'deleted' })));
+      await admin.deleteRecords(places.map((place) => ({ ...place, beforeOffset: 1 })));
+      const warnings: string[] = [];
+      const infos: string[] = [];
+      const consumer = new Consumer(
+        { ...env, log: recordedLog(warnings, infos) },
+        { ...CONNECTION, ...options },
+      );
+      consumer.assign(places);
+      for (const place of places) consumer.seek(place, 0);
+      await consumer.poll({ timeoutMs: 5000 });
+      await consumer.close();
+      assert.equal(warnings.length, count);
+      assert.equal(infos.filter((line) => line.includes('offset 0 is not in the log')).length, 3);
+    },
+  );

@@ -218,6 +218,9 @@ test('names a new file that differs from the imported one only in its middle', a
   bed.env.disk.rename('/in/a.tmp', '/in/a');
   assert.deepEqual([await bed.read(source), bed.warnings.length], [[], 1]);
   assert.match(bed.warnings.join(), /in.a was modified .* not read again/);
+  bed.append('/in/a.tmp', content(3));
+  bed.env.disk.rename('/in/a.tmp', '/in/a');
+  assert.deepEqual([await bed.read(source), bed.warnings.length], [[], 1]);
 });
 
 test('skips the NULs that copytruncate leaves, also after a restart', async (bed) => {

@@ -235,15 +235,24 @@ export class Positions {
     );
   }
 
-  /** Each reset is another gap, so each is reported. */
+  /** Logs each gap. Only the default policy also warns, once for each topic. */
   private warnOfReset(partition: AssignedPartition): void {
     const policy = this.policyOf(partition);
     if (policy === 'none') return;
     const target =
       typeof policy === 'string' ? RESET_TARGETS[policy] : 'the position that auto.offset.reset selects';
     const warning = `offset ${partition.position} is not in the log of ${partition}, usually because records were deleted before they were read: skipping to ${target}. Set the topic's retention above the longest lag or downtime`;
-    if (this.context.onOutOfRange === undefined) this.context.cluster.env.log.warn(warning);
-    else this.context.onOutOfRange(partition, warning);
+    if (this.context.onOutOfRange !== undefined) {
+      this.context.onOutOfRange(partition, warning);
+      return;
+    }
+    const { cluster, settings } = this.context;
+    cluster.env.log.info(warning);
+    if (settings.isDefaultReset)
+      warnOnce(
+        cluster.env.log,
+        `an offset is not in the log of ${partition.topic}, usually because records were deleted before they were read, and the consumer skips the remaining ones too: set autoOffsetReset to 'earliest' to read those, or to 'latest' to accept this`,
+      );
   }
 
   private warnOfDefaultStart({ topic }: AssignedPartition): void {

@@ -1,6 +1,7 @@
 import { Condition } from '../../../base/condition.ts';
 import { pause } from '../../../base/pause.ts';
 import { toError } from '../../../base/realm.ts';
+import { warnOnce } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/01-fetch.ts';
@@ -22,6 +23,8 @@ export interface FetchSettings {
   readonly queuedMaxMessageChunks: number;
   readonly refreshLeaderBackoffMs: number;
   readonly autoOffsetReset: 'smallest' | 'largest';
+  /** The application has not chosen `autoOffsetReset`. */
+  readonly isDefaultReset: boolean;
 }
 
 interface FetcherContext {
@@ -202,7 +205,13 @@ export class PartitionFetchers {
   private take(partitions: Set<OwnedPartition>, owned: OwnedPartition, response: PartitionResponse): void {
     const { errorCode } = response;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      this.context.env.log.warn(
+      const { env, settings } = this.context;
+      if (settings.isDefaultReset)
+        warnOnce(
+          env.log,
+          `an offset is not in the log of ${owned.topic}, so the consumer skips to the end: set autoOffsetReset to 'smallest' to read the remaining records, or to 'largest' to accept this`,
+        );
+      env.log.info(
         `offset ${owned.fetchOffset} is not in the log of ${owned.topic}-${owned.partition}, usually because records were deleted before they were read: skipping to the position that autoOffsetReset selects`,
       );
       owned.fetchOffset = undefined;

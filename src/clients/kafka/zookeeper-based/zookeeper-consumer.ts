@@ -340,6 +340,7 @@ function fetchSettings(options: ZooKeeperConsumerOptions): FetchSettings {
   }
   return {
     autoOffsetReset,
+    isDefaultReset: options.autoOffsetReset === undefined,
     fetchMessageMaxBytes: atLeast('fetchMessageMaxBytes', 1, options.fetchMessageMaxBytes ?? 1024 * 1024),
     fetchMinBytes: atLeast('fetchMinBytes', 0, options.fetchMinBytes ?? 1),
     fetchWaitMaxMs: atLeast('fetchWaitMaxMs', 0, options.fetchWaitMaxMs ?? 100),

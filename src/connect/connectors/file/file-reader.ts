@@ -204,7 +204,7 @@ export class FileReader {
     if (this.version?.modifiedMs === stat.modifiedMs || this.unchangedMs < FINISHED_WAIT_MS) return;
     this.version = { ...stat, path };
     warningOnce(this.context)(
-      `${this.filename} was modified at ${new Date(stat.modifiedMs).toISOString()}, but is not read again, because its size, start and end are the same. Give each new file its own name. ${RESET}`,
+      `${this.filename} was modified after it was read, but is not read again, because its size, start and end are the same. Give each new file its own name. ${RESET}`,
     );
   }
 
