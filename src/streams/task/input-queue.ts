@@ -134,7 +134,10 @@ export class InputQueue {
     if (!this.isTimed) return Infinity;
     const next =
       this.head?.timestamp ?? Math.max(this.partitionTime, this.size === 0 ? this.timeIfEmpty : -1);
-    return Math.min(next - (this.disorder?.ms ?? 0), this.upstreamTime);
+    const disorderMs = this.disorder?.ms ?? 0;
+    // The timestamps after the first one are not extracted yet, and may be further behind than any before.
+    if (disorderMs > 0 && this.node.timestamp !== undefined && next < Infinity) return -1;
+    return Math.min(next - disorderMs, this.upstreamTime);
   }
 
   add(records: readonly InputRecord[], nextOffset: number | undefined): void {
@@ -196,7 +199,7 @@ export class InputQueue {
     return input;
   }
 
-  /** An extracted timestamp is known only for the first record, so the previous records have to predict the disorder. */
+  /** An extracted timestamp is known only for the first record, so the previous records have to show the disorder. */
   private measure(disorder: Disorder, records: readonly InputRecord[]): void {
     if (this.size === 0 && !this.lagging) disorder.resume(this.scope.options.wallClock());
     if (this.node.timestamp === undefined) for (const { timestamp } of records) disorder.observe(timestamp);

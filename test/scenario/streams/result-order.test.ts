@@ -86,6 +86,33 @@ describe('a left join', () => {
     assert.deepEqual(results, ['1010 1000']);
   });
 
+  withBroker(
+    'misses only the first extracted timestamp that is behind, even if disorder grows',
+    async ({ env, admin, producer }) => {
+      const names = ['pings', 'replies'];
+      await admin.createTopics(names.map((name) => ({ name })));
+      for (let at = 0; at < 100; at++) {
+        const value = `${at * (at % 10 === 9 ? 500 : 1000)}`;
+        await producer.sendMany(names.map((topic) => ({ topic, key: `device${at}`, value })));
+      }
+      let matches = 0;
+      const built = streams.topology((from) => {
+        const read = (name: string) =>
+          from.stream(streams.topic(name, { key: serdes.stringSerde, value: serdes.stringSerde }), {
+            timestamp: ({ value }) => Number(value),
+          });
+        read('pings')
+          .leftJoin(read('replies'), (ping, reply) => ping === reply, { withinMs: 100 })
+          .forEach(({ value }) => {
+            if (value) matches++;
+          });
+      });
+      const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app' });
+      await Promise.all([app.run(), app.caughtUp().then(() => app.stop())]);
+      assert.ok(matches >= 99, `${matches} matches`);
+    },
+  );
+
   withBroker('is not delayed by an offline partition of another task', async (setup) => {
     const { admin, cluster } = setup;
     // Creates the offsets topic on the broker that stays.
