@@ -1,3 +1,4 @@
+import dns from 'node:dns';
 import { lookup, lookupService } from 'node:dns/promises';
 import * as net from 'node:net';
 import { hostname } from 'node:os';
@@ -10,6 +11,14 @@ import { SocketReader } from './socket-reader.ts';
 import { unfakedTime } from './unfaked-time.ts';
 
 const DEFAULT_BACKLOG = 511;
+
+/** Connects to `localhost` over IPv4 if possible, as Java does, because ACLs and limits usually name 127.0.0.1. */
+const IPV4_FIRST: Partial<net.TcpNetConnectOpts> = {
+  lookup: (host, options, done) => dns.lookup(host, { ...options, order: 'ipv4first' }, done),
+  autoSelectFamily: true,
+  // With Node's default, a short pause of the event loop would abandon an established IPv4 connection.
+  autoSelectFamilyAttemptTimeout: 5000,
+};
 
 const listeners = new Set<Listener>();
 
@@ -73,7 +82,10 @@ export class NodeNet implements Net {
     const target = `${options.host}:${options.port}`;
     return new Promise((resolve, reject) => {
       const inlet = new SocketReader();
+      // With a local address, Node tries only the first address of the host.
+      const prefersIpv4 = options.host.toLowerCase() === 'localhost' && options.localHost === undefined;
       const socket = net.connect({
+        ...(prefersIpv4 ? IPV4_FIRST : {}),
         onread: inlet.onread,
         host: options.host,
         port: options.port,

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { createConnection } from 'node:net';
 import { describe, it } from 'node:test';
 import type { Connection, ConnectionHandler } from '../../../src/env/net.ts';
@@ -266,4 +267,19 @@ for (const [name, isNative] of Object.entries(NETWORKS)) {
 
 it('Node has the fast paths for sockets and TLS', async () => {
   assert.deepEqual(await networkPaths(), { usesNativeHandles: true, usesOpenSsl: true });
+});
+
+it('a connection prefers IPv4 only for localhost', async (t) => {
+  const orders: unknown[] = [];
+  const { lookup } = dns;
+  const net = new NodeNet();
+  const listener = await net.listen({ host: '127.0.0.1', port: 0 }, (connection) => connection.destroy());
+  t.after(() => listener.close());
+  t.mock.method(dns, 'lookup', (_: string, options: dns.LookupOptions, done: () => void) => {
+    orders.push(options.order);
+    lookup('127.0.0.1', options, done);
+  });
+  for (const host of ['localhost', 'broker.invalid'])
+    (await net.connect({ host, port: listener.port })).destroy();
+  assert.deepEqual(orders, ['ipv4first', undefined]);
 });
