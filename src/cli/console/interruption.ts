@@ -1,6 +1,6 @@
 import { streamsOf, type ToolEnv } from '../common/tool-env.ts';
 
-/** The first SIGINT or SIGTERM stops the tool gracefully. The second exits immediately. */
+/** The first SIGINT or SIGTERM stops the tool gracefully. For further signals, see `onStopSignal`. */
 export interface Interruption {
   readonly signal: AbortSignal;
   /**

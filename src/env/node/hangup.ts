@@ -3,6 +3,9 @@ import { isatty } from 'node:tty';
 
 const IGNORED =
   'SIGHUP is ignored, as under nohup, because there is no terminal. To stop this process, send SIGTERM, or start it with STREAMKEEPER_STOP_ON_SIGHUP=1.';
+/** Longer than a broker's controlled shutdown with the default settings. */
+const SHUTDOWN_LIMIT_MS = 30_000;
+const ALREADY_STOPPING = `The shutdown is in progress, and has ${SHUTDOWN_LIMIT_MS / 1000} s to complete. To exit immediately, press Ctrl-C or send SIGINT.`;
 
 /**
  * Treats SIGHUP like SIGTERM if the process uses a terminal or is told to, and otherwise ignores it. Node undoes the effect of `nohup` on
@@ -26,22 +29,29 @@ export function handleHangup(): void {
 
 /**
  * Calls `stop` on SIGINT or SIGTERM, and returns a function that removes the handlers. Once `isStopping`, those signals
- * call `force` instead. A hangup never does: the terminal may close during a shutdown, and may send several.
+ * call `force` instead: SIGINT immediately, and SIGTERM after a time limit, because service managers and stop loops
+ * repeat it. A hangup never does: the terminal may close during a shutdown, and may send several.
  */
 export function onStopSignal(
   isStopping: () => boolean,
   stop: (signal: 'SIGINT' | 'SIGTERM') => void,
   force: (signal: 'SIGINT' | 'SIGTERM') => void = () => process.exit(130),
 ): () => void {
+  let deadline: NodeJS.Timeout | undefined;
   const removals = (['SIGINT', 'SIGTERM'] as const).map((signal) => {
     const handle = (cause?: NodeJS.Signals): void => {
       if (!isStopping()) stop(signal);
-      else if (cause !== 'SIGHUP') force(signal);
+      else if (signal === 'SIGINT') force(signal);
+      else if (cause !== 'SIGHUP' && deadline === undefined) {
+        console.error(ALREADY_STOPPING);
+        deadline = setTimeout(() => force(signal), SHUTDOWN_LIMIT_MS).unref();
+      }
     };
     process.on(signal, handle);
     return () => process.off(signal, handle);
   });
   return () => {
+    clearTimeout(deadline);
     for (const remove of removals) remove();
   };
 }

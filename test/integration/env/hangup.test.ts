@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { onStopSignal } from '../../../src/env/node/hangup.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { builtPath } from '../../support/built.ts';
@@ -53,5 +54,37 @@ describe('a terminal that closes', { skip: process.platform !== 'linux' && 'need
       terminal.close();
       process.exit(0);`;
     assert.equal(await closeTerminalOf(t, program), '0');
+  });
+});
+
+describe('a signal during a shutdown', () => {
+  function stopping(t: TestContext) {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    t.mock.method(console, 'error', () => undefined);
+    const forced: string[] = [];
+    t.after(
+      onStopSignal(
+        () => true,
+        assert.fail,
+        (signal) => forced.push(signal),
+      ),
+    );
+    return { forced, send: (signal: NodeJS.Signals) => process.listeners(signal).at(-1)?.(signal) };
+  }
+
+  it('forces the exit 30 s after the first repeated SIGTERM', (t) => {
+    const { forced, send } = stopping(t);
+    send('SIGTERM');
+    t.mock.timers.tick(29_999);
+    send('SIGTERM');
+    assert.equal(forced.length, 0);
+    t.mock.timers.tick(1);
+    assert.deepEqual(forced, ['SIGTERM']);
+  });
+
+  it('forces the exit immediately on SIGINT', (t) => {
+    const { forced, send } = stopping(t);
+    send('SIGINT');
+    assert.deepEqual(forced, ['SIGINT']);
   });
 });
