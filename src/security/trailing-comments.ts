@@ -15,14 +15,17 @@ export type AcceptsValue = (key: string, value: string) => boolean | undefined;
 export interface UncommentedFile {
   /** Has the same line numbers as the original. */
   readonly content: Buffer;
-  /** One for each comment, whether it was removed or not. */
+  /** One for each comment, whether it was removed or not, and for each value that ends in invisible characters. */
   readonly warnings: readonly string[];
 }
 
-/** The end of each warning. */
+/** The end of each warning about a comment. */
 export const COMMENT_ADVICE = 'put the comment on its own line';
+/** The end of each warning about invisible characters. */
+export const INVISIBLE_ADVICE = 'delete everything after the visible text';
 
 const SETTING = /^([ \t\f]*([\w.-]+)(?:[ \t\f]*[=:]|[ \t\f])[ \t\f]*)(.*)$/s;
+const INVISIBLE_END = /(?<![\s\p{Cf}])[\s\p{Cf}]+$/u;
 const CONTINUES = /(?<!\\)(?:\\\\)*\\$/;
 
 /**
@@ -39,8 +42,12 @@ export function removeTrailingComments(
   let isContinuation = false;
   const kept = lines.map((line, index) => {
     if (!isContinuation && /^[ \t\f]*[#!]/.test(line)) return line;
-    const warn = (text: string) => warnings.push(`${name}, line ${index + 1}: ${text}: ${COMMENT_ADVICE}`);
-    if (!isContinuation && !line.includes('#')) warnOfUnmarkedComment(line, warn);
+    const warn = (text: string, advice = COMMENT_ADVICE) =>
+      warnings.push(`${name}, line ${index + 1}: ${text}: ${advice}`);
+    if (!isContinuation && !line.includes('#')) {
+      warnOfUnmarkedComment(line, warn);
+      warnOfInvisibleEnd(line, accepts, (text) => warn(text, INVISIBLE_ADVICE));
+    }
     const text = isContinuation || !line.includes('#') ? line : withoutComment(line, accepts, warn);
     isContinuation = CONTINUES.test(text);
     return text;
@@ -59,7 +66,9 @@ export function removeTrailingComments(
  * as in `/data   ●修改`. The path was read as ISO 8859-1, and the result is readable.
  */
 export function commentInPath(path: string): string | undefined {
-  const text = readableText(path).trim();
+  // Trimming a value leaves the first byte of a no-break space in UTF-8.
+  const whole = path.replace(/(?<=[ -~\xa0])\xc2$/, '');
+  const text = readableText(whole).replace(INVISIBLE_END, '').trim();
   return (/\s(#.*)/s.exec(text) ?? /^[!-~]+\s+(?![\s\w])(.*[^ -~].*)/s.exec(text))?.[1];
 }
 
@@ -67,6 +76,21 @@ function warnOfUnmarkedComment(line: string, warn: (text: string) => void): void
   const [, , key = '', written = ''] = SETTING.exec(line) ?? [];
   const comment = DATA_DIRECTORY.test(key) ? commentInPath(written) : undefined;
   if (comment !== undefined) warn(keptWarning(`"${shortened(shownArgument(comment))}"`, key));
+}
+
+/** Lines that were copied from a web page often end in no-break or zero-width spaces. */
+function warnOfInvisibleEnd(line: string, accepts: AcceptsValue, warn: (text: string) => void): void {
+  const [, , key = '', written = ''] = SETTING.exec(line) ?? [];
+  const text = readableText(written);
+  const code = INVISIBLE_END.exec(text)?.[0]
+    .match(/[^\t\f ]/u)?.[0]
+    .codePointAt(0);
+  if (code === undefined || isSecretKey(key) || accepts(key, written.trim()) === undefined) return;
+  // In some encodings, the character is trimmed like a space.
+  if (written.trim() === text.replace(INVISIBLE_END, '')) return;
+  const name = code === 0xa0 ? 'a no-break space' : 'an invisible character';
+  const hex = code.toString(16).toUpperCase().padStart(4, '0');
+  warn(keptWarning(`${name} (U+${hex}) at the end of the line`, key));
 }
 
 function keptWarning(comment: string, key: string): string {

@@ -42,7 +42,9 @@ export const finished = runCommand(async () => {
   }
   const { daemon, path, overrides } = parse(args);
   const env = createNodeEnv({ logLevel: 'info' });
-  if (env.disk.stat(path)?.kind !== 'file')
+  // The path may be a pipe, as from the shell's `<(...)`.
+  const kind = env.disk.stat(path)?.kind;
+  if (kind === undefined || kind === 'directory')
     throw new CliError(`${path}: no such file: specify a server.properties`);
   if (daemon) return startDaemon(args.slice(1), 'kafkaServer.out', 'server.log');
   // Imported late, so that usage errors are reported without loading the broker.

@@ -8,14 +8,15 @@ import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { isRunning, listProcesses, startDetached } from '../../env/node/processes.ts';
 import { registeredServers } from '../../env/node/stop-requests.ts';
 import { isSecretKey } from '../../security/secret-settings.ts';
-import { COMMENT_ADVICE, commentInPath } from '../../security/trailing-comments.ts';
+import { COMMENT_ADVICE, commentInPath, INVISIBLE_ADVICE } from '../../security/trailing-comments.ts';
 import { parsePropertiesFile } from '../../storage/properties.ts';
 import { SERVER_VERSION } from '../../zookeeper/server/admin/version.ts';
 import { completeConfig } from '../../zookeeper/server/config/config.ts';
 import { uncommentedZooCfg } from '../../zookeeper/server/config/config-comments.ts';
-import { loadServerConfig, type ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
+import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
 import { CliError, runCommand } from '../common/failure.ts';
 import { type Environment, isOptionalFlag, javaProperties } from '../common/java-flags.ts';
+import { loadZooCfg } from '../common/load-zoo-cfg.ts';
 import { isSafeToSource, readEnvironment } from '../common/shell-files.ts';
 import { waitUntil } from '../common/wait-until.ts';
 import { defaultConfigDir } from '../common/zookeeper-config-dir.ts';
@@ -151,7 +152,7 @@ function load(env: Env, invocation: Invocation): ServerConfigFile {
   requireFile(env, path);
   const { plain, flags } = invocation;
   const direct = [plain['SERVER_JVMFLAGS'], plain['JVMFLAGS'], ...flags].join(' ');
-  return loadServerConfig(env.disk, path, propertiesOf(env, invocation), isOptionalFlag(direct));
+  return loadZooCfg(env.disk, path, propertiesOf(env, invocation), isOptionalFlag(direct));
 }
 
 function pidFile(dataDir: string, environment: Environment): string {
@@ -194,7 +195,8 @@ async function start(env: Env, invocation: Invocation): Promise<number> {
   const { environment } = invocation;
   const file = load(env, invocation);
   // The other warnings go only to the server's log.
-  for (const warning of file.warnings) if (warning.endsWith(COMMENT_ADVICE)) console.error(warning);
+  for (const warning of file.warnings)
+    if (warning.endsWith(COMMENT_ADVICE) || warning.endsWith(INVISIBLE_ADVICE)) console.error(warning);
   const pidPath = pidFile(file.options.dataDir, environment);
   const running = await serverWith(readPid(env, pidPath));
   if (running !== undefined) {

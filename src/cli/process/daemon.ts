@@ -39,6 +39,14 @@ export async function startDaemon(
   const output = outputFile(resolve(process.env['LOG_DIR'] ?? 'logs', outputName), 'LOG_DIR', process.env);
   const child = startDetached(process.argv[1] ?? '', args, output);
   if (alias !== undefined) linkIfAbsent(output, alias);
-  if ((await child.settled(START_LIMIT_MS)) !== 'ended') return 0;
-  throw new CliError(child.lastLine() ?? `the server exited: see ${output}`);
+  const outcome = await child.settled(START_LIMIT_MS);
+  if (outcome === 'ended') throw new CliError(child.lastLine() ?? `the server exited: see ${output}`);
+  if (outcome === 'starting') {
+    const line = child.lastLine();
+    console.error(
+      `The server (process ${child.pid}) is not ready after ${START_LIMIT_MS / 1000} s, and may still exit: see ${output}`,
+    );
+    if (line !== undefined) console.error(`Its last log line: ${line}`);
+  }
+  return 0;
 }

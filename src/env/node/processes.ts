@@ -42,7 +42,7 @@ export function startDetached(script: string, args: readonly string[], outputFil
     const child = spawn(process.execPath, [script, ...args], {
       detached: true,
       windowsHide: true,
-      stdio: ['ignore', output, output, 'ipc'],
+      stdio: ['ignore', output, output, 'ipc', ...namedDescriptors(args)],
     });
     if (child.pid === undefined) throw new Error(`${process.execPath} cannot be started`);
     return {
@@ -53,6 +53,15 @@ export function startDetached(script: string, args: readonly string[], outputFil
   } finally {
     closeSync(output);
   }
+}
+
+/** The `stdio` entries after the first four, so that a path from the shell's `<(...)` is also valid in the child. */
+function namedDescriptors(args: readonly string[]): (number | 'ignore')[] {
+  const named = args.map((arg) => Number(/^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(arg)?.[1] ?? 0));
+  const length = Math.max(0, ...named) + 1;
+  return Array.from({ length }, (_, descriptor) =>
+    named.includes(descriptor) ? descriptor : 'ignore',
+  ).slice(4);
 }
 
 /** Gives a file a second name in its directory, if possible. */
@@ -174,8 +183,8 @@ export function terminate(pid: number, signal: string | number = 'SIGTERM'): boo
 }
 
 /**
- * Runs `close` on the first SIGINT or SIGTERM, then exits with 0, or with 1 if closing fails. A second signal
- * exits immediately. With `onInputEnd`, the end of standard input also runs `close`, but never interrupts it.
+ * Runs `close` on the first SIGINT or SIGTERM, then exits with 0, or with 1 if closing fails. For further signals,
+ * see {@link onStopSignal}. With `onInputEnd`, the end of standard input also runs `close`, but never interrupts it.
  * `onParentExit` does the same for the exit of the parent process, whose other children may keep the input open.
  */
 export function closeOnSignal(

@@ -33,6 +33,7 @@ export const launchApacheScenario: Scenario = {
         for (const way of WAYS.filter(({ needsScript }) => !needsScript)) {
           // Apache's consumer notices that its reader has exited only when it next prints a record.
           if (program.onlyPrints && way.event === 'the reader of the output exits') continue;
+          if (way.onlyBroker && program.name !== broker.name) continue;
           say(`${program.name} ${way.name}`);
           await launcher.launch(program, way, [...java, '-cp', classPath, mainClass]);
           count++;

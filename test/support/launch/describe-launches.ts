@@ -26,7 +26,7 @@ export function describeLaunches(isSelected: (program: Program, way: Way) => boo
 
     for (const way of WAYS)
       for (const program of PROGRAMS.filter(({ hasDaemon }) => hasDaemon || !way.isDaemon)) {
-        if (!isSelected(program, way)) continue;
+        if (!isSelected(program, way) || (way.onlyBroker && program !== broker)) continue;
         const endsWithReader = program.onlyPrints && way.event === 'the reader of the output exits';
         const skip = way.otherUser === 'only' && !IS_ROOT && 'needs root';
         const outcome = outcomeOf(endsWithReader ? { ...way, stops: true } : way);

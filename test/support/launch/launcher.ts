@@ -129,7 +129,12 @@ export async function openLauncher() {
         if (way.event !== undefined) await until('it still serves', serves, { withinMs: 10_000 });
         // Without its output, the test cannot tell when it has its signal handlers.
         if (way.isSilent) return;
-        terminate(find() ?? assert.fail('it has exited'));
+        const pid = find() ?? assert.fail('it has exited');
+        if (way.stopScript === undefined) terminate(pid);
+        else
+          await run('sh', ['-c', way.stopScript], {
+            env: { ...env, MAINPID: String(pid), BIN: join(root, 'bin') },
+          });
       }
       await until('it exits', () => find() === undefined);
       if (!way.isDaemon) {

@@ -22,6 +22,9 @@ export interface Way {
   readonly event?: 'the terminal closes' | 'the reader of the output exits';
   /** Whether the event stops it cleanly. Otherwise it continues to serve. */
   readonly stops?: boolean;
+  readonly onlyBroker?: boolean;
+  /** A shell script that replaces the single SIGTERM. It has `$MAINPID` and `$BIN`, and must reach no other server. */
+  readonly stopScript?: string;
 }
 
 const plain = (program: string, args: string): string => `${program} ${args}`;
@@ -48,6 +51,31 @@ export const WAYS: readonly Way[] = [
     isDaemon: true,
     event,
   },
+  {
+    name: 'as a service with ExecStop',
+    // The shell's pid becomes the broker's, and makes its id unique on this machine.
+    line: (program, args) =>
+      `sh -c 'exec "$@" --override broker.id.generation.enable=false --override broker.id=$((1900000000 + $$))' sh ${program} ${args}`,
+    needsScript: true,
+    onlyBroker: true,
+    stopScript:
+      '"$BIN/kafka-server-stop.sh" server.properties --node-id=$((1900000000 + MAINPID)) && { kill $MAINPID; true; }',
+  },
+  {
+    name: 'with a loop that repeats SIGTERM',
+    line: plain,
+    onlyBroker: true,
+    stopScript: 'for try in 1 2 3; do kill $MAINPID || break; sleep 0.001; done',
+  },
+  ...[false, true].map((isDaemon) => ({
+    name: `with ${isDaemon ? '-daemon and ' : ''}its settings from a pipe`,
+    // The test finds the process by the directory in the override.
+    line: (program: string, args: string) =>
+      `${program} ${isDaemon ? '-daemon' : ''} <(cat ${args}) --override log.dirs="$FILES/data"`,
+    needsScript: true,
+    onlyBroker: true,
+    isDaemon,
+  })),
   { name: 'under setsid', line: (program, args) => `setsid ${program} ${args}`, event },
   { name: 'in a terminal', line: plain, event, stops: true },
   {

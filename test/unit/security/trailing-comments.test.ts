@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readableText } from '../../../src/base/readable-text.ts';
+import { loadZooCfg } from '../../../src/cli/common/load-zoo-cfg.ts';
 import { uncommentedClientProperties } from '../../../src/cli/tool/client-comments.ts';
 import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
 import { uncommentedServerProperties } from '../../../src/kafka/config/config-comments.ts';
 import { uncommentedZooCfg } from '../../../src/zookeeper/server/config/config-comments.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 
 // In GBK, the second byte of 診 is a backslash.
 const encodings = {
@@ -20,7 +20,7 @@ const encodings = {
 
 function zooCfg(content: Buffer) {
   const readFile = (path: string) => (path === 'zoo.cfg' ? content : assert.fail('no such file'));
-  return loadServerConfig({ readFile }, 'zoo.cfg');
+  return loadZooCfg({ readFile }, 'zoo.cfg');
 }
 
 describe('a comment after a value', () => {
@@ -121,4 +121,29 @@ describe('a comment after a value', () => {
 
 it('messages do not mistake ISO 8859-1 text for GBK', () => {
   for (const text of ['Müller', 'Größe', 'été']) assert.equal(readableText(text), text);
+});
+
+describe('invisible characters after a value', () => {
+  it('stay in a data directory, with a warning that names them', () => {
+    const { options, warnings } = zooCfg(Buffer.from('dataDir=/d\u00a0'));
+    assert.equal(options.dataDir, '/d\xc2');
+    assert.match(warnings.join(), /line 1: a no-break space \(U\+00A0\).*move the stored data/);
+    assert.match(
+      uncommentedServerProperties(Buffer.from('log.dirs=/d \u200b'), 'f').warnings.join(),
+      /^f, line 1: an invisible character \(U\+200B\)/,
+    );
+  });
+
+  it('are named in the error that they cause', () => {
+    for (const text of [
+      'dataDir=/d \u00a0 \u00a0\nserver.1=a:1:2\nserver.2=b:1:2',
+      'tickTime=5\u00a0\ndataDir=/d',
+    ])
+      assert.throws(() => zooCfg(Buffer.from(text)), /^(?!.*comment).*line 1: a no-break space/);
+  });
+
+  it('are not reported if they are trimmed, or are a byte of a letter', () => {
+    for (const content of [encodings['UTF-16']('dataDir=/d\u00a0'), Buffer.from('dataDir=/voilà \t')])
+      assert.deepEqual(uncommentedZooCfg(content, 'f').warnings, []);
+  });
 });

@@ -1,0 +1,24 @@
+import type { Disk } from '../../env/disk.ts';
+import { INVISIBLE_ADVICE } from '../../security/trailing-comments.ts';
+import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
+import { uncommentedZooCfg } from '../../zookeeper/server/config/config-comments.ts';
+import { loadServerConfig, type ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
+
+/** Like `loadServerConfig`, but an error also names the file's invisible characters, which are its likely cause. */
+export const loadZooCfg: typeof loadServerConfig = (disk, path, ...rest): ServerConfigFile => {
+  // A pipe can be read only once.
+  let content: Buffer | undefined;
+  const readFile: Disk['readFile'] = (file) => {
+    if (file !== path) return disk.readFile(file);
+    content ??= disk.readFile(file);
+    return content;
+  };
+  try {
+    return loadServerConfig({ readFile }, path, ...rest);
+  } catch (cause) {
+    if (!(cause instanceof ZooKeeperConfigError) || content === undefined) throw cause;
+    const found = uncommentedZooCfg(content, path).warnings.filter((text) => text.endsWith(INVISIBLE_ADVICE));
+    if (found.length === 0) throw cause;
+    throw new ZooKeeperConfigError(`${cause.message}. First correct ${found.join('; ')}`, { cause });
+  }
+};

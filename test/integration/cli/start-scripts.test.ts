@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { realpathSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { defaultConfigDir } from '../../../src/cli/common/zookeeper-config-dir.ts';
+import { startDaemon } from '../../../src/cli/process/daemon.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { isRunning, terminate } from '../../../src/env/node/processes.ts';
+import { until } from '../../../tools/until.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+
+const { disk } = createNodeEnv({ logLevel: 'silent' });
+
+/** Makes a new workspace the working directory, and `script` in it the running command. */
+function runningAs(t: TestContext, script: string): Workspace {
+  const workspace = new Workspace('start-scripts');
+  const [directory, argv] = [process.cwd(), process.argv];
+  process.chdir(workspace.path);
+  process.argv = [process.execPath, resolve(script)];
+  t.after(() => {
+    process.argv = argv;
+    process.chdir(directory);
+    workspace.remove();
+  });
+  return workspace;
+}
+
+it('zkServer.sh prefers ./conf to its own, except in another installation', (t) => {
+  const workspace = runningAs(t, 'own/bin/zkServer.sh');
+  for (const name of ['bin', 'conf', 'own/conf']) workspace.dir(name);
+  workspace.file('conf/zoo.cfg', '');
+  const own = workspace.file('own/conf/zoo.cfg', '');
+  assert.equal(defaultConfigDir(disk), 'conf');
+  workspace.file('bin/zkServer.sh', '');
+  assert.equal(join(defaultConfigDir(disk), 'zoo.cfg'), realpathSync.native(own));
+  disk.remove(own);
+  assert.equal(defaultConfigDir(disk), 'conf');
+});
+
+it('-daemon prints the last log line of a server that is not ready in time', async (t) => {
+  const workspace = runningAs(t, 'server.cjs');
+  workspace.file('server.cjs', "console.log('waiting in ' + process.pid); setTimeout(() => {}, 20_000);");
+  const printed = t.mock.method(console, 'error', () => undefined);
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  const exitCode = startDaemon([], 'server.out');
+  const expire = timers.mock.calls[0]?.arguments[0] ?? assert.fail('no time limit');
+  const pid = Number(
+    await until('the log line', () => /\d+/.exec(disk.readFile('logs/server.out').toString())?.[0]),
+  );
+  expire();
+  terminate(pid);
+  assert.equal(await exitCode, 0);
+  await until('the exit', () => !isRunning(pid));
+  assert.match(
+    printed.mock.calls.map((call) => call.arguments).join(),
+    /not ready after 10 s.*server\.out.*waiting in/,
+  );
+});
