@@ -73,6 +73,18 @@ export const ZOOKEEPER_MUTATIONS: readonly NamedMutation[] = [
     ],
     tests: [{ file: LOST_DATA, name: /acknowledges NEWLEADER first/, error: /it acknowledged 0x1/ }],
   },
+  // Proposals logged between NEWLEADER and UPTODATE belong to the history if the leader fails.
+  {
+    name: 'loggedBeforeUpToDate',
+    edits: [{ file: LEARNER, from: 'this.isSynced ? this.pending', to: 'this.isServing ? this.pending' }],
+    tests: [
+      {
+        file: 'test/unit/zookeeper/zab/learner.test.ts',
+        name: /at every step of a DIFF/,
+        error: /- +'5\.1'/,
+      },
+    ],
+  },
   // The committed log, and the transactions sent or accepted, have no gaps (ZOOKEEPER-4925).
   {
     name: 'noHoles',

@@ -446,3 +446,29 @@ describe('A new configuration on a learner', () => {
       assert.deepEqual(following(diff, packet).take(), []);
   });
 });
+
+describe('A follower whose leader fails during a synchronization', () => {
+  for (const type of [PacketType.DIFF, PacketType.TRUNC, PacketType.SNAP]) {
+    it(`reports exactly the logged transactions that it has not applied, at every step of a ${packetName(type)}`, () => {
+      const subject = following(plainPacket(type, makeZxid(4, 2))).replace();
+      const zxidsOf = (action: string) =>
+        subject.did.filter((each) => each.startsWith(action)).map((each) => each.slice(action.length));
+      const check = (): void =>
+        assert.deepEqual(
+          [
+            ...zxidsOf('apply '),
+            ...subject.learner.uncommitted().map(({ entry }) => show(entry.header.zxid)),
+          ],
+          zxidsOf('log '),
+        );
+      const history = [propose(4, 3), commit(4, 3), propose(5, 1)];
+      for (const packet of [...history, newLeader, propose(5, 2), commit(5, 1), upToDate, commit(5, 2)]) {
+        subject.receive(packet);
+        check();
+        subject.sync();
+        check();
+      }
+      assert.deepEqual(zxidsOf('apply '), ['4.3', '5.1', '5.2']);
+    });
+  }
+});
