@@ -5,7 +5,7 @@ import { errorMessage } from '../../base/error-message.ts';
 import { hex } from '../../base/hex.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { removeAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
+import { removeAsync, statAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
 import { lostBackslashes } from '../../storage/properties.ts';
 import { releaseLock } from '../../storage/release-lock.ts';
 import { counterOf } from '../../wire/zookeeper/zxid.ts';
@@ -24,6 +24,7 @@ import { HoleCheck } from './hole-check.ts';
 import { CannotTruncateError, PersistenceError } from './persistence-error.ts';
 import { purge } from './purge.ts';
 import { type Recovered, type RecoveryOptions, recover } from './recovery.ts';
+import { type CopyKind, SetAside } from './set-aside.ts';
 import { snapshotEnd } from './snapshot-end.ts';
 import { looksComplete } from './snapshot-reader.ts';
 import {
@@ -85,14 +86,17 @@ export class Store {
   private readonly logDirectory: string;
   private readonly locks: DiskLock[] = [];
   private openLog: TxnLog | undefined;
+  private readonly setAside: SetAside;
+  /** The snapshot that the next startup would load. */
+  private snapshotPath: string | undefined;
   private snapshotInProgress = false;
   /** Serializes operations that remove files. */
   private readonly removals = new Sequence();
   private lostTo: PersistenceError | undefined;
   private resolveLost: (reason: PersistenceError) => void = () => {};
   /**
-   * Resolves if another process takes over a directory, which can happen during a long pause. The server must
-   * then stop.
+   * Resolves if another process takes over a directory, which can happen during a long pause, or deletes it.
+   * The server must then stop.
    */
   readonly lost = new Promise<PersistenceError>((resolve) => {
     this.resolveLost = resolve;
@@ -103,6 +107,8 @@ export class Store {
     this.options = options;
     this.snapDirectory = `${options.dataDir}/version-2`;
     this.logDirectory = `${options.dataLogDir ?? options.dataDir}/version-2`;
+    const { snapDirectory, logDirectory } = this;
+    this.setAside = new SetAside(env, { snapDirectory, logDirectory, checkHeld: () => this.checkHeld() });
   }
 
   /** Creates and locks the directories. Throws PersistenceError. */
@@ -129,6 +135,9 @@ export class Store {
     const recovered = await recover(this.env, options, tree);
     const isEmpty = recovered.snapshotZxid === undefined && recovered.txns === 0;
     if (isEmpty) await this.beginDatabase(tree);
+    this.snapshotPath = listSnapshots(this.env.disk, snapDirectory).find(
+      ({ zxid }) => zxid === (recovered.snapshotZxid ?? 0),
+    )?.path;
     this.openLog = this.newLog(recovered.lastZxid);
     return recovered;
   }
@@ -172,11 +181,13 @@ export class Store {
     this.checkHeld();
     this.snapshotInProgress = true;
     try {
-      return await this.writeSnapshot(tree, sessions, {
+      const info = await this.writeSnapshot(tree, sessions, {
         // The first zxid of an epoch is not a transaction.
         whenWritten: async (end) =>
           isAheadOfLog && counterOf(end) !== 0 ? this.log.reaches(end) : undefined,
       });
+      this.snapshotPath = info.path;
+      return info;
     } finally {
       this.snapshotInProgress = false;
     }
@@ -185,7 +196,7 @@ export class Store {
   private async writeSnapshot(
     tree: SnapshotSource,
     sessions: SessionTimeouts,
-    more: Pick<SnapshotOptions, 'isReplacement' | 'whenWritten'>,
+    more: Partial<Pick<SnapshotOptions, 'directory' | 'isReplacement' | 'whenWritten'>>,
   ): Promise<SnapshotInfo> {
     const { pace, snapDirectory: directory } = this;
     const { snapshotCompression: compression } = this.options;
@@ -232,16 +243,27 @@ export class Store {
 
   /**
    * Removes everything after `zxid`, including snapshots that go beyond it, and reloads. Throws
-   * PersistenceError, with nothing changed, if the files do not go back that far.
+   * PersistenceError, with nothing changed, if the files do not go back that far. With `keep`, a snapshot of
+   * `tree` is set aside first.
    */
-  truncateAfter(zxid: number, tree: DataTree, onTxn?: RecoveryOptions['onTxn']): Promise<Recovered> {
+  truncateAfter(
+    zxid: number,
+    tree: DataTree,
+    onTxn?: RecoveryOptions['onTxn'],
+    keep?: { sessions: SessionTimeouts },
+  ): Promise<Recovered> {
     return this.removals.run(async () => {
-      await this.removeAfter(zxid);
+      await this.removeAfter(zxid, async () => {
+        if (keep === undefined) return;
+        const copy = await this.setAside.begin('diverged');
+        await this.writeSnapshot(tree, keep.sessions, { directory: this.setAside.pendingPath(copy) });
+        await this.setAside.finish(copy);
+      });
       return this.recover(tree, onTxn);
     });
   }
 
-  private async removeAfter(zxid: number): Promise<void> {
+  private async removeAfter(zxid: number, beforeRemoval: () => Promise<void>): Promise<void> {
     const { disk } = this.env;
     assert(!this.snapshotInProgress, 'a snapshot is in progress');
     const snapshots = listSnapshots(disk, this.snapDirectory);
@@ -254,6 +276,7 @@ export class Store {
       );
     }
     await this.checkLogged(kept.zxid, zxid);
+    await beforeRemoval();
     await this.openLog?.close();
     this.openLog = undefined;
     this.checkHeld();
@@ -320,15 +343,16 @@ export class Store {
   /**
    * Replaces all files with a snapshot of `tree`. Recovery must not fall back to the old files, which would
    * leave a gap, but they are the only data until the new snapshot is durable. After a crash, the next
-   * startup completes the replacement.
+   * startup completes the replacement. The old files are set aside as `keepAs`, or deleted without it.
    */
-  replaceBy(tree: SnapshotSource, sessions: SessionTimeouts): Promise<void> {
+  replaceBy(tree: SnapshotSource, sessions: SessionTimeouts, keepAs?: CopyKind): Promise<void> {
     return this.removals.run(async () => {
       assert(!this.snapshotInProgress, 'a snapshot is in progress');
       this.checkHeld();
       const zxid = tree.lastProcessedZxid;
       await this.openLog?.close();
       this.openLog = undefined;
+      if (keepAs !== undefined) await this.setAside.begin(keepAs);
       await this.writeSnapshot(tree, sessions, { isReplacement: true });
       await this.finishReplacement();
       this.openLog = this.newLog(zxid);
@@ -345,12 +369,19 @@ export class Store {
     this.checkHeld();
     const replacement = disk.list(snapDirectory).find((name) => replacedName(name) !== undefined);
     if (replacement === undefined) return;
-    for (const { path } of listSnapshots(disk, snapDirectory)) await this.removeHeld(path);
-    await syncDirectoryAsync(disk, snapDirectory);
-    for (const { path } of listLogs(disk, logDirectory)) await this.removeHeld(path);
-    await syncDirectoryAsync(disk, logDirectory);
+    const copy = this.setAside.pending();
+    if (copy === undefined) {
+      for (const { path } of listSnapshots(disk, snapDirectory)) await this.removeHeld(path);
+      await syncDirectoryAsync(disk, snapDirectory);
+      for (const { path } of listLogs(disk, logDirectory)) await this.removeHeld(path);
+      await syncDirectoryAsync(disk, logDirectory);
+    } else {
+      await this.setAside.moveFiles(copy);
+      await this.setAside.finish(copy);
+    }
     this.checkHeld();
-    disk.rename(`${snapDirectory}/${replacement}`, `${snapDirectory}/${replacedName(replacement)}`);
+    this.snapshotPath = `${snapDirectory}/${replacedName(replacement)}`;
+    disk.rename(`${snapDirectory}/${replacement}`, this.snapshotPath);
     await syncDirectoryAsync(disk, snapDirectory);
   }
 
@@ -361,6 +392,25 @@ export class Store {
       this.checkHeld();
       return purge(env, { snapDirectory, logDirectory }, retainCount, () => this.checkHeld());
     });
+  }
+
+  /**
+   * Returns the open log or the newest snapshot if another program has deleted it. If its directory is gone too, the store
+   * is {@link lost}. Only names are compared, because shared folders have no stable inode numbers or link counts.
+   */
+  async findDeletedFile(): Promise<string | undefined> {
+    const { disk } = this.env;
+    const needed = () => [this.openLog?.openPath, this.snapshotPath];
+    for (const path of needed()) {
+      if (path === undefined || (await statAsync(disk, path)) !== undefined || !needed().includes(path))
+        continue;
+      if ((await statAsync(disk, dirname(path))) !== undefined) return path;
+      this.lose(
+        `${dirname(path)} was deleted while the server was running, so new transactions would be lost. Restore it from a ` +
+          'backup, or restart an ensemble member with only its myid file. Stop a server before you delete its files',
+      );
+    }
+    return undefined;
   }
 
   private removeHeld(path: string): Promise<void> {
@@ -397,9 +447,14 @@ export class Store {
   private prepareDirectories(): void {
     const { disk } = this.env;
     const directories = new Set([this.snapDirectory, this.logDirectory]);
+    const hadLogDirectory = disk.stat(this.logDirectory) !== undefined;
     for (const directory of directories) {
       this.prepareDirectory(directory);
-      const lock = disk.lock(directory, () => this.lose(directory));
+      const lock = disk.lock(directory, () =>
+        this.lose(
+          `another server has taken ${directory} over while this process was paused: this server no longer writes to it`,
+        ),
+      );
       if (lock === undefined) {
         throw new PersistenceError(
           `${directory} is in use by another server process. Stop that one, or give this one another dataDir (streamkeeper start: --data)`,
@@ -412,6 +467,12 @@ export class Store {
       for (const path of listUnfinished(disk, directory)) disk.remove(path);
     }
     if (this.snapDirectory !== this.logDirectory) this.checkNotMixedUp();
+    if (!hadLogDirectory && listSnapshots(disk, this.snapDirectory).length > 0) {
+      this.env.log.warn(
+        `${this.logDirectory} did not exist, although ${this.snapDirectory} has snapshots: any transactions after the newest ` +
+          'snapshot are missing. Unless you are restoring a snapshot, stop the server and check that dataLogDir is correct and mounted',
+      );
+    }
   }
 
   private prepareDirectory(directory: string): void {
@@ -469,10 +530,8 @@ export class Store {
     if (isMarked) disk.remove(marker);
   }
 
-  private lose(directory: string): void {
-    this.lostTo ??= new PersistenceError(
-      `another server has taken ${directory} over while this process was paused: this server no longer writes to it`,
-    );
+  private lose(reason: string): void {
+    this.lostTo ??= new PersistenceError(reason);
     this.openLog?.abort(this.lostTo);
     this.resolveLost(this.lostTo);
   }

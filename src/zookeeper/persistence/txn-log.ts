@@ -104,6 +104,11 @@ export class TxnLog {
     return this.lastAppended;
   }
 
+  /** The file that the next transaction goes to, if it has been created. */
+  get openPath(): string | undefined {
+    return this.current?.file === undefined ? undefined : this.current.path;
+  }
+
   /** Bytes of the current log file, as allocated. */
   get fileBytes(): number {
     return this.current === undefined ? 0 : this.current.fileBytes;

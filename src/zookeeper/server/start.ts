@@ -266,6 +266,7 @@ async function standalone({
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));
   server.start();
+  storage.serving();
   events.record({ type: 'role-changed', cause: 'startup', role: 'standalone', leader: null, epoch: null });
   const stop = async (): Promise<void> => {
     const logged = server.stop();

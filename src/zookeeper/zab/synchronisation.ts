@@ -22,6 +22,7 @@ const SNAP: SyncPlan = { type: 'SNAP' };
 
 /**
  * Chooses a sync plan from the learner's last zxid (LearnerHandler.syncFollower):
+ * - In epoch 0: SNAP, unlike Apache. Standalone servers give the same zxids to different transactions.
  * - Equal to the leader's: an empty DIFF.
  * - Ahead of the leader: TRUNC, unless it is the first zxid of an epoch, which is in no log.
  * - Within the committed log: DIFF, or TRUNC if the leader does not have that exact zxid.
@@ -36,6 +37,7 @@ export function planSync(
   history: History,
   logged?: readonly HistoryTxn[],
 ): SyncPlan | undefined {
+  if (peerLastZxid > 0 && epochOf(peerLastZxid) === 0) return SNAP;
   const { lastProcessedZxid } = history;
   const committed = history.committed();
   const minZxid = committed[0]?.zxid ?? lastProcessedZxid;

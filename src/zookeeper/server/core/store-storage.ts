@@ -1,5 +1,6 @@
 import { Summary } from '../../../base/summary.ts';
 import type { Env } from '../../../env/env.ts';
+import type { Timer } from '../../../env/timers.ts';
 import type { EncodedTxn } from '../../../wire/zookeeper/txn-entry.ts';
 import { listSnapshots } from '../../persistence/file-names.ts';
 import type { Recovered } from '../../persistence/recovery.ts';
@@ -16,6 +17,8 @@ export interface StoreStorageOptions {
   tree: DataTree;
   sessionTimeouts: ReadonlyMap<bigint, number>;
 }
+
+const DELETION_CHECK_MS = 5000;
 
 /** Adapts the Store for a running server, and decides when to take snapshots. */
 export class StoreStorage implements ServerStorage {
@@ -39,6 +42,14 @@ export class StoreStorage implements ServerStorage {
   private snapshotAfterBytes = 0;
   /** Resolves when the last running or queued snapshot has finished. */
   private snapshot: Promise<void> | undefined;
+  /** Whether the last recovery replayed transactions that no snapshot has yet. */
+  private hasReplayed = false;
+  /** The last transaction that may be in a deleted file, until a snapshot has it. */
+  private deletedUpTo: number | undefined;
+  /** Set while the server serves. */
+  private deletionTimer: Timer | undefined;
+  private isCheckingFiles = false;
+  private hasWarnedOfCheck = false;
 
   constructor(options: StoreStorageOptions) {
     this.options = options;
@@ -48,11 +59,59 @@ export class StoreStorage implements ServerStorage {
   /** Called after recovery. Replayed transactions count toward the next snapshot. */
   recovered({ txns, tookMs, snapshotMs, replayMs, digestMismatches }: Recovered): void {
     this.sinceSnapshot = txns;
+    this.hasReplayed = txns > 0;
     this.metrics.startupMs.add(tookMs);
     this.metrics.startupTxns.add(txns);
     this.metrics.startupSnapshotMs.add(snapshotMs);
     this.metrics.startupReplayMs.add(replayMs);
     this.metrics.digestMismatches += digestMismatches;
+  }
+
+  /** Called when a snapshot from the leader has replaced all files. */
+  replaced(): void {
+    this.hasReplayed = false;
+    this.deletedUpTo = undefined;
+  }
+
+  /**
+   * Called when the server starts to serve, so that its whole tree is committed. Takes a snapshot after a replay, because
+   * old logs would otherwise stay the only copy, and checks for deleted files until {@link quiesce}.
+   */
+  serving(): void {
+    this.deletionTimer ??= this.options.env.timers.every(DELETION_CHECK_MS, () => void this.checkFiles());
+    // Recovery has already started a new log.
+    if (this.hasReplayed && this.snapshot === undefined) this.takeSnapshot();
+  }
+
+  /** The tree still has everything that a deleted file had, so a new log and a snapshot repair the loss. */
+  private async checkFiles(): Promise<void> {
+    if (this.isCheckingFiles || this.snapshot !== undefined) return;
+    const { env, store } = this.options;
+    const { deletionTimer } = this;
+    this.isCheckingFiles = true;
+    const path = await store.findDeletedFile().catch((error: unknown) => {
+      // If the disk has failed, the next write reports it.
+      if (!this.hasWarnedOfCheck)
+        env.log.warn('cannot check that the data files exist', { error: String(error) });
+      this.hasWarnedOfCheck = true;
+      return undefined;
+    });
+    this.isCheckingFiles = false;
+    if (deletionTimer !== this.deletionTimer) return;
+    if (path !== undefined) {
+      env.log.warn(
+        `${path} was deleted while the server was running: saving the data in a new snapshot. Remove old files only with ` +
+          'autopurge.purgeInterval or zkCleanup.sh, and keep dataDir in a place that is not cleaned, unlike /tmp',
+      );
+      store.log.roll();
+      this.deletedUpTo = store.log.lastZxid;
+    }
+    if (this.deletedUpTo !== undefined) this.repair(this.deletedUpTo);
+  }
+
+  /** An earlier snapshot would leave a gap before the new log, so this waits until `zxid` has been applied. */
+  private repair(zxid: number): void {
+    if (this.snapshot === undefined && this.options.tree.lastProcessedZxid >= zxid) this.takeSnapshot();
   }
 
   append({ entry, payload }: EncodedTxn): void {
@@ -93,7 +152,14 @@ export class StoreStorage implements ServerStorage {
     this.sinceSnapshot += count;
     const isDue =
       this.sinceSnapshot > this.snapshotAfter || this.bytesSinceSnapshot > this.snapshotAfterBytes;
-    if (isDue && this.snapshot === undefined) this.takeSnapshot();
+    if (isDue && this.snapshot === undefined) {
+      this.options.store.log.roll();
+      this.takeSnapshot();
+    }
+    // Only once, because the periodic check retries a snapshot that fails.
+    const { deletedUpTo } = this;
+    if (deletedUpTo !== undefined && this.options.tree.lastProcessedZxid - count < deletedUpTo)
+      this.repair(deletedUpTo);
   }
 
   dataDirBytes(): number {
@@ -108,6 +174,8 @@ export class StoreStorage implements ServerStorage {
    * Resolves when no snapshot is being written, so that the tree can be replaced. No appends may be pending.
    */
   async quiesce(): Promise<void> {
+    this.deletionTimer?.cancel();
+    this.deletionTimer = undefined;
     this.options.store.awaitNothing();
     await this.snapshot;
   }
@@ -134,7 +202,7 @@ export class StoreStorage implements ServerStorage {
     this.sinceSnapshot = 0;
     this.bytesSinceSnapshot = 0;
     this.drawLimits();
-    this.options.store.log.roll();
+    this.hasReplayed = false;
     const taken = this.writeSnapshot().catch((error: unknown) => {
       // The log still has all transactions, and the next snapshot may succeed.
       this.options.env.log.error('cannot write a snapshot: the log keeps growing until one succeeds', {
@@ -158,6 +226,7 @@ export class StoreStorage implements ServerStorage {
     try {
       const info = await store.takeSnapshot(tree, sessionTimeouts, { isAheadOfLog: true });
       this.metrics.snapshotMs.add(Math.round(env.clock.monotonicMs() - startedMs));
+      if (this.deletedUpTo !== undefined && info.zxid >= this.deletedUpTo) this.deletedUpTo = undefined;
       return info;
     } catch (error) {
       this.metrics.snapshotErrors++;

@@ -255,6 +255,8 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
 
   private serve(epoch: number): void {
     const { core, database, ensemble } = this.host;
+    // First, so that a snapshot is named after a transaction that is in the log.
+    database.storage.serving();
     database.tree.lastProcessedZxid = makeZxid(epoch, 0);
     const server = new PrimaryServer({
       core,
@@ -354,6 +356,6 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
     // Apply all transactions before counting any, so that a snapshot triggered by the count sees no later
     // changes.
     for (const txn of unapplied) core.commit(txn.entry);
-    for (const txn of unapplied) database.remember(txn);
+    for (const txn of unapplied) database.remember(txn, 'uncommitted');
   }
 }

@@ -87,7 +87,7 @@ export class LearnerTerm implements PeerTerm {
         send: (bytes) => this.connection?.send(bytes),
         acceptEpoch: (epoch, done) => this.after(epochs.accept(epoch), done),
         enterEpoch: (epoch, done) => this.after(epochs.enter(epoch), done),
-        truncate: (zxid, done) => this.replace(() => database.truncate(zxid), done),
+        truncate: (zxid, done) => this.replace(() => database.truncate(zxid, host.epochs.accepted), done),
         loadTree: (zxid, done) => this.replace(() => this.loadTree(zxid), done),
         append: (txn) => this.groupCommit.append(txn),
         whenDurable: (done) => this.groupCommit.whenDurable(() => this.after(host.configRemembered(), done)),
@@ -220,6 +220,7 @@ export class LearnerTerm implements PeerTerm {
     this.local = localSessionsOf(core, ensemble, this.server);
     this.local?.start();
     core.serve(this.local ?? this.server);
+    this.host.database.storage.serving();
     this.host.serving(epoch);
   }
 
@@ -236,6 +237,6 @@ export class LearnerTerm implements PeerTerm {
     await database.storage.quiesce();
     // Apply all transactions before counting any toward the next snapshot, as in LeaderTerm.
     for (const txn of uncommitted) core.commit(txn.entry);
-    for (const txn of uncommitted) database.remember(txn);
+    for (const txn of uncommitted) database.remember(txn, 'uncommitted');
   }
 }

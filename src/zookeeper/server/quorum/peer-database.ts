@@ -2,6 +2,7 @@ import { ownCopy } from '../../../base/own-bytes.ts';
 import type { Env } from '../../../env/env.ts';
 import { storedLimitBytes } from '../../../wire/jute/limits.ts';
 import type { EncodedTxn, TxnEntry } from '../../../wire/zookeeper/txn-entry.ts';
+import { epochOf } from '../../../wire/zookeeper/zxid.ts';
 import { DigestCheck } from '../../persistence/digest-check.ts';
 import { CannotTruncateError } from '../../persistence/persistence-error.ts';
 import type { Recovered } from '../../persistence/recovery.ts';
@@ -14,6 +15,7 @@ import { CommittedLog, type HistoryTxn } from '../../zab/committed-log.ts';
 import type { History } from '../../zab/synchronisation.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { StoreStorage } from '../core/store-storage.ts';
+import { estimateLastCommitted, TreeSample } from './divergence.ts';
 
 /** zookeeper.snapshotSizeFactor: a log larger than this fraction of the snapshot is not sent. */
 const LOG_SIZE_FACTOR = 0.33;
@@ -46,6 +48,8 @@ export class PeerDatabase implements History {
   private readonly digests: DigestCheck;
   private broken = false;
   private wantsTree = false;
+  /** The last commit since the data was loaded or replaced. The files do not record which transactions were committed. */
+  private seenCommitZxid: number | undefined;
 
   private constructor(options: PeerDatabaseOptions) {
     const { env, config, store, observer } = options;
@@ -113,8 +117,9 @@ export class PeerDatabase implements History {
     return store.readHistory(zxid, last, store.newestSnapshotBytes() * LOG_SIZE_FACTOR);
   }
 
-  /** Records a committed transaction that has been applied. */
-  remember({ entry, payload }: EncodedTxn): void {
+  /** Records a transaction that has been applied. At the end of a term, uncommitted ones are applied too. */
+  remember({ entry, payload }: EncodedTxn, state: 'committed' | 'uncommitted' = 'committed'): void {
+    if (state === 'committed') this.seenCommitZxid = entry.header.zxid;
     this.committedLog.add({ zxid: entry.header.zxid, payload });
     this.storage.transactionsApplied(1);
   }
@@ -146,13 +151,18 @@ export class PeerDatabase implements History {
    * Truncates everything after `zxid`. Throws CannotTruncateError, with nothing changed, or another
    * PersistenceError.
    */
-  async truncate(zxid: number): Promise<void> {
+  async truncate(zxid: number, leaderEpoch: number): Promise<void> {
     await this.storage.quiesce();
+    // A leader truncates its own proposals only while they are outstanding, which rarely outlasts a restart of this server.
+    const isEpochReused =
+      this.seenCommitZxid === undefined && leaderEpoch === epochOf(this.lastProcessedZxid);
+    const keep =
+      isEpochReused || zxid < this.lastCommitted() ? { sessions: this.sessionTimeouts } : undefined;
     this.broken = true;
     const kept = [...this.committedLog.list()];
     this.committedLog.clear();
     try {
-      this.adopt(await this.store.truncateAfter(zxid, this.tree, this.onTxn));
+      this.adopt(await this.store.truncateAfter(zxid, this.tree, this.onTxn, keep));
     } catch (error) {
       if (!(error instanceof CannotTruncateError)) throw error;
       for (const txn of kept) this.committedLog.add(txn);
@@ -161,6 +171,7 @@ export class PeerDatabase implements History {
       throw error;
     }
     this.tree.lastProcessedZxid = zxid;
+    this.seenCommitZxid = zxid;
     this.broken = false;
   }
 
@@ -175,6 +186,7 @@ export class PeerDatabase implements History {
   /** Replaces the tree and the files with the leader's tree. Resolves with the bytes that followed it. */
   async replace(zxid: number, chunks: AsyncIterable<Buffer>): Promise<Buffer> {
     await this.storage.quiesce();
+    const sample = new TreeSample(this.tree, this.lastCommitted());
     this.broken = true;
     this.committedLog.clear();
     const { maxBufferBytes, maxBufferExtraBytes } = this.options.config;
@@ -183,10 +195,17 @@ export class PeerDatabase implements History {
     this.tree.lastProcessedZxid = zxid;
     this.takeSessions(sessions);
     this.writeConfigNode();
-    await this.store.replaceBy(this.tree, this.sessionTimeouts);
+    await this.store.replaceBy(this.tree, this.sessionTimeouts, sample.copyKind(this.tree));
+    this.storage.replaced();
+    this.seenCommitZxid = undefined;
     this.broken = false;
     this.wantsTree = false;
     return rest;
+  }
+
+  private lastCommitted(): number {
+    const { tickTimeMs, ensemble } = this.options.config;
+    return this.seenCommitZxid ?? estimateLastCommitted(this, tickTimeMs * (ensemble?.syncLimit ?? 0));
   }
 
   private readonly onTxn = (entry: TxnEntry, payload: Buffer): void => {

@@ -189,7 +189,10 @@ describe('a tree that differs from those of other servers', () => {
 async function syncAcrossHole(counter: number, later = 3): Promise<string> {
   const server = new StoredServer(memoryEnv());
   await server.recover();
+  // A learner in epoch 0 would get a snapshot in any case.
+  server.tree.lastProcessedZxid = 0x1_0000_0000;
   await server.create(2);
+  const learnerZxid = server.tree.lastProcessedZxid;
   server.tree.lastProcessedZxid = SECOND_EPOCH + counter;
   await server.snapshot();
   if (later > 0) await server.create(later);
@@ -197,9 +200,11 @@ async function syncAcrossHole(counter: number, later = 3): Promise<string> {
   await again.recover();
   // Without anything later it leads already, in the next epoch.
   const lastProcessedZxid = later > 0 ? again.tree.lastProcessedZxid : THIRD_EPOCH;
-  const logged = await again.store.readHistory(2, lastProcessedZxid, 1_000_000);
+  const logged = await again.store.readHistory(learnerZxid, lastProcessedZxid, 1_000_000);
   await again.store.close();
-  return planSync(2, { lastProcessedZxid, committed: () => [] }, logged)?.type ?? 'the log is wanted';
+  return (
+    planSync(learnerZxid, { lastProcessedZxid, committed: () => [] }, logged)?.type ?? 'the log is wanted'
+  );
 }
 
 describe('a log with a hole before a snapshot', () => {

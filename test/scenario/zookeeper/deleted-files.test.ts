@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { write, ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
+
+/** Runs `steps` on a standalone server that has the znode /early. */
+function scenario(name: string, steps: (zk: ZkEnsemble) => Promise<void>): void {
+  it(name, async () => {
+    const zk = new ZkEnsemble({ participants: 1 });
+    zk.changes.set(1, { ensemble: undefined, dataLogDir: '/logs' });
+    await zk.sim.run(async () => {
+      await zk.start(1);
+      await write(await zk.client(1), '/early');
+      await steps(zk);
+      zk.kill(1);
+    });
+  });
+}
+
+async function restart(zk: ZkEnsemble): Promise<void> {
+  zk.kill(1);
+  await zk.restart(1);
+}
+
+function countLogged(zk: ZkEnsemble, part: string): number {
+  return zk.sim.logLines.filter(({ text }) => text.includes(part)).length;
+}
+
+describe('a standalone server', () => {
+  const firstFiles = ['/logs/version-2/log.1', '/data/version-2/snapshot.0'];
+
+  scenario('does not need the files of its previous run', async (zk) => {
+    await restart(zk);
+    await zk.sim.advance(1000);
+    for (const path of firstFiles) zk.host(1).env.disk.remove(path);
+    await zk.sim.advance(6000);
+    await restart(zk);
+    assert.ok(zk.tree(1).get('/early'));
+    assert.equal(countLogged(zk, 'was deleted'), 0);
+  });
+
+  for (const path of firstFiles)
+    scenario(`loses nothing if ${path} is deleted during writes`, async (zk) => {
+      const client = await zk.client(1);
+      Object.assign(zk.host(1).disk.faults, { minSyncMs: 200, maxSyncMs: 300 });
+      zk.host(1).env.disk.remove(path);
+      for (let index = 0; index < 60; index++) await write(client, `/n${index}`);
+      const { digest } = zk.tree(1);
+      await restart(zk);
+      assert.equal(zk.tree(1).digest, digest);
+      assert.equal(countLogged(zk, `${path} was deleted`), 1);
+    });
+
+  for (const directory of ['/data', '/logs'])
+    scenario(`stops if ${directory} is deleted`, async (zk) => {
+      zk.host(1).env.disk.removeDirectory(directory);
+      await zk.sim.advance(6000);
+      assert.match(String(zk.failures.get(1)), /version-2 was deleted while the server was running/);
+    });
+
+  scenario('warns at startup if its dataLogDir is gone', async (zk) => {
+    await restart(zk);
+    zk.kill(1);
+    zk.host(1).restart().disk.removeDirectory('/logs');
+    await zk.start(1);
+    assert.equal(countLogged(zk, '/logs/version-2 did not exist'), 1);
+  });
+});
