@@ -10,7 +10,7 @@ import { registeredServers } from '../../env/node/stop-requests.ts';
 import { isSecretKey } from '../../security/secret-settings.ts';
 import { COMMENT_ADVICE, commentInPath, INVISIBLE_ADVICE } from '../../security/trailing-comments.ts';
 import { parsePropertiesFile } from '../../storage/properties.ts';
-import { SERVER_VERSION } from '../../zookeeper/server/admin/version.ts';
+import { FULL_VERSION, SERVER_VERSION } from '../../zookeeper/server/admin/version.ts';
 import { completeConfig } from '../../zookeeper/server/config/config.ts';
 import { uncommentedZooCfg } from '../../zookeeper/server/config/config-comments.ts';
 import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
@@ -284,7 +284,10 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
   const lineOf = (name: string) => text?.match(new RegExp(`^${name}: (.*)$`, 'm'))?.[1] ?? null;
   const mode = lineOf('Mode');
   if (invocation.json) {
-    const [version, zxid] = [lineOf('Zookeeper version'), lineOf('Zxid')];
+    const [version, zxid] = [
+      lineOf('Zookeeper version')?.replace(FULL_VERSION, SERVER_VERSION) ?? null,
+      lineOf('Zxid'),
+    ];
     console.log(
       JSON.stringify({ clientAddress, clientPort, running: text !== undefined, mode, version, zxid }),
     );

@@ -12,6 +12,25 @@ describe('four-letter words', () => {
     });
   });
 
+  it('of a standalone server have the build date and the ensemble metrics that monitors parse', async () => {
+    await withServer({ fourLetterWhitelist: ['mntr'] }, async (zk) => {
+      assert.match(
+        await zk.ask('srvr'),
+        /^Zookeeper version: [^,]+, built on \d{4}-\d\d-\d\d \d\d:\d\d UTC\n/,
+      );
+      const values = await zk.ask('mntr');
+      for (const key of [
+        'diff_count',
+        'snap_count',
+        'revalidate_count',
+        'avg_election_time',
+        'cnt_election_time',
+      ]) {
+        assert.ok(values.includes(`zk_${key}\t0`), key);
+      }
+    });
+  });
+
   it('stmk sets the trace mask once its eight bytes have arrived, and gtmk returns it', async () => {
     await withServer({ fourLetterWhitelist: ['stmk', 'gtmk'] }, async (zk) => {
       assert.equal(await zk.ask('gtmk'), '306');

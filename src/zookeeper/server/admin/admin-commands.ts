@@ -8,7 +8,7 @@ import type { ObserverView } from '../quorum/peer-term.ts';
 import type { AdminRecord } from './admin-json.ts';
 import { JavaDouble } from './admin-json.ts';
 import { dumpMetrics, isDouble, type Monitored, metricsOf } from './monitor.ts';
-import { SERVER_VERSION } from './version.ts';
+import { FULL_VERSION } from './version.ts';
 
 /** A member's view of its ensemble. */
 export interface MemberView {
@@ -114,7 +114,7 @@ function serverStats({ core }: AdminContext): AdminRecord {
     max_buffer_size: responseBytes.count === 0 ? -1 : responseBytes.max,
   };
   return {
-    version: SERVER_VERSION,
+    version: FULL_VERSION,
     read_only: role?.mode === 'read-only',
     server_stats: {
       packets_sent: stats.packetsSent,
@@ -290,7 +290,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
   command(
     ['environment', 'env', 'envi'],
     ({ core, process }) => ({
-      'zookeeper.version': SERVER_VERSION,
+      'zookeeper.version': FULL_VERSION,
       'host.name': core.env.net.hostname(),
       ...Object.fromEntries(process?.environment() ?? []),
     }),

@@ -9,7 +9,7 @@ import type { FourLetterHandler, ServerCore } from '../core/server-core.ts';
 import type { ServerRole, SessionOverview } from '../core/server-role.ts';
 import { eventPage } from './event-page.ts';
 import { dumpMetrics, javaDouble, metricsOf, monitorText } from './monitor.ts';
-import { SERVER_VERSION } from './version.ts';
+import { FULL_VERSION } from './version.ts';
 
 function lines(...text: readonly string[]): string {
   return text.map((line) => `${line}\n`).join('');
@@ -60,7 +60,7 @@ export class FourLetterWords implements FourLetterHandler {
       hash: () => this.hash(),
       mntr: () => this.mntr(),
       srst: () => this.srst(),
-      srvr: (role) => lines(`Zookeeper version: ${SERVER_VERSION}`) + this.status(role),
+      srvr: (role) => lines(`Zookeeper version: ${FULL_VERSION}`) + this.status(role),
       stat: (role, isSecure) => this.stat(role, isSecure),
       wchc: () => this.wchc(),
       wchp: () => this.wchp(),
@@ -165,7 +165,7 @@ export class FourLetterWords implements FourLetterHandler {
   private envi(): string {
     return lines(
       'Environment:',
-      `zookeeper.version=${SERVER_VERSION}`,
+      `zookeeper.version=${FULL_VERSION}`,
       `host.name=${this.env.net.hostname()}`,
       ...(this.server.process?.environment() ?? []).map(([name, value]) => `${name}=${value}`),
     );
@@ -192,7 +192,7 @@ export class FourLetterWords implements FourLetterHandler {
       .connectionsOf(isSecure)
       .map((connection) => `${describe(connection, true)}\n`)
       .join('');
-    return `${lines(`Zookeeper version: ${SERVER_VERSION}`, 'Clients:')}${clients}\n${this.status(role)}`;
+    return `${lines(`Zookeeper version: ${FULL_VERSION}`, 'Clients:')}${clients}\n${this.status(role)}`;
   }
 
   private cons(isSecure: boolean): string {

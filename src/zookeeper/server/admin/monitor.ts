@@ -4,7 +4,7 @@ import { limitPath, parseStatsTrack, usagePath } from '../../../wire/zookeeper/q
 import { topNamespace } from '../../tree/path.ts';
 import type { ServerCore } from '../core/server-core.ts';
 import type { Gauge } from '../core/server-stats.ts';
-import { SERVER_VERSION } from './version.ts';
+import { FULL_VERSION } from './version.ts';
 
 /** A value that the server reports, under Apache's name. */
 export type Metric =
@@ -47,14 +47,14 @@ function summariesByKey(name: string, all: Iterable<[key: string, values: Summar
 export function metricsOf({ core, process }: Monitored): Metric[] {
   const { role } = core;
   return [
-    { kind: 'text', name: 'version', value: SERVER_VERSION },
+    { kind: 'text', name: 'version', value: FULL_VERSION },
     { kind: 'text', name: 'server_state', value: role?.mode ?? 'leader election' },
     ...gauges(core),
     ...quotaGauges(core),
     ...counters(core),
     ...summaries(core),
     ...pipelineSummaries(core),
-    ...(core.isMember ? zabMetrics(core) : []),
+    ...zabMetrics(core),
     ...(role?.monitorValues() ?? []).map(
       ([name, value]): Metric =>
         typeof value === 'string' ? { kind: 'text', name, value } : gauge(name, value),
@@ -179,7 +179,7 @@ function pipelineSummaries({ stats: { pipeline } }: ServerCore): Metric[] {
   ];
 }
 
-/** Metrics that only ensemble members have. */
+/** A standalone server reports these too, because monitors expect them from every server. */
 function zabMetrics({ stats }: ServerCore): Metric[] {
   const { zab } = stats;
   return [
