@@ -1,3 +1,4 @@
+import { RepeatedError } from '../../base/repeated-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Random } from '../../env/random.ts';
@@ -67,6 +68,7 @@ export class Controller {
   #retry: Timer | null = null;
   #balance: Timer | null = null;
   #registered = true;
+  readonly #registrationError = new RepeatedError();
   #stopped = false;
 
   constructor(options: ControllerOptions) {
@@ -362,7 +364,9 @@ export class Controller {
       this.#queue.put('look for the controller', () => this.#elect());
       return;
     }
-    this.#log.error('the controller failed', { event: event.name, error });
+    const nowMs = this.#options.env.clock.monotonicMs();
+    const level = this.#registered ? 'error' : this.#registrationError.levelOf(error, nowMs);
+    this.#log[level]('the controller failed', { event: event.name, error });
     await this.#giveUp();
   }
 

@@ -1,5 +1,6 @@
 import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { RepeatedError } from '../../base/repeated-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { deleteIfExists } from './paths.ts';
@@ -39,6 +40,7 @@ type FollowerEnv = Pick<Env, 'clock' | 'timers' | 'log'>;
  * Purges old notifications.
  */
 export class ChangeFollower<Key> {
+  readonly #readError = new RepeatedError();
   readonly #env: FollowerEnv;
   readonly #zk: ZkConnection;
   readonly #followed: Followed<Key>;
@@ -110,7 +112,8 @@ export class ChangeFollower<Key> {
     } catch (error) {
       if (this.#isStopped) return;
       const { what } = this.#followed;
-      this.#env.log.error(`cannot read changed ${what}; retrying`, { error, retryMs: RETRY_MS });
+      const level = this.#readError.levelOf(error, this.#env.clock.monotonicMs());
+      this.#env.log[level](`cannot read changed ${what}; retrying`, { error, retryMs: RETRY_MS });
       this.#due = 'all';
       this.#retry = this.#env.timers.after(RETRY_MS, () => void this.#work());
     }

@@ -90,6 +90,24 @@ class Cluster extends ClusterSimulation {
 const run = (brokers: number, test: (cluster: Cluster) => Promise<void>) =>
   new Cluster(1).run(brokers, test, { withinMs: 900_000 });
 
+describe('a running broker', () => {
+  it('reports that the metadata is gone when it reconnects to an emptied ZooKeeper', () =>
+    run(1, async (cluster) => {
+      const host = cluster.sim.host('zk');
+      host.kill();
+      host.restart().disk.removeDirectory('/zookeeper');
+      await cluster.startZooKeeper();
+      // ZooKeeper refuses the broker until it reaches the zxid that the broker has seen.
+      await cluster.zookeeper(async (client) => {
+        for (let index = 0; index < 100; index++) await client.create(`/other-${index}`);
+      });
+      await cluster.sim.advance(60_000);
+      assert.ok(cluster.logged(/is gone from ZooKeeper: \/cluster\/id is missing/));
+      const errors = cluster.sim.logLines.filter(({ level }) => level === 'error').map(({ text }) => text);
+      assert.deepEqual(errors, [...new Set(errors)], 'no error is repeated');
+    }));
+});
+
 describe('brokers after a restore of ZooKeeper', () => {
   for (const order of [
     [1, 2, 3],

@@ -6,7 +6,7 @@ import type { LogManager } from '../../log/log-manager.ts';
 import { checkMetaProperties, readMetaProperties, writeMetaProperties } from '../../log/meta-properties.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import type { ZkConnection } from '../../zk/zk-connection.ts';
+import { ZkClosedError, type ZkConnection } from '../../zk/zk-connection.ts';
 import { assignedBrokers } from './assignments.ts';
 
 const SEQUENCE_PATH = '/brokers/seqid';
@@ -29,6 +29,7 @@ export async function establishIdentity(
   stores: ZkStores,
 ): Promise<BrokerIdentity> {
   const clusterId = await stores.cluster.createOrGetClusterId(randomUuid(env.random));
+  zk.listen({ sessionRenewed: () => void reportLostMetadata(env, stores, clusterId) });
   let known = config.brokerId >= 0 ? config.brokerId : undefined;
   forEachLogDir(logs, 'read meta.properties', (logDir) => {
     known = checkMetaProperties(env.disk, [logDir], { clusterId, brokerId: known });
@@ -45,6 +46,20 @@ export async function establishIdentity(
     );
   }
   return { clusterId, brokerId };
+}
+
+/** A new session may be with a ZooKeeper that has lost its data. */
+async function reportLostMetadata({ log }: Env, stores: ZkStores, clusterId: string): Promise<void> {
+  try {
+    const found = await stores.cluster.clusterId();
+    if (found === clusterId) return;
+    log.error(
+      `the metadata of cluster ${clusterId} is gone from ZooKeeper: /cluster/id is ${found ?? 'missing'}. ` +
+        'Stop all brokers and keep their log directories. Then start ZooKeeper with its original data, or restore a backup',
+    );
+  } catch (error) {
+    if (!(error instanceof ZkClosedError)) log.warn('cannot check the cluster id in ZooKeeper', { error });
+  }
 }
 
 /**
