@@ -19,6 +19,8 @@ export interface ServerStatus {
   /** The leader's count of in-sync followers. */
   readonly syncedFollowers: number | undefined;
   readonly followers: number | undefined;
+  /** How often the server's tree digest has differed from that in a transaction, since it started. */
+  readonly digestMismatches?: number | undefined;
 }
 
 export async function queryServers(
@@ -66,7 +68,8 @@ async function queryServer(env: Env, server: Address, security: ZooKeeperSecurit
     }
     return without(
       `is not serving requests: ${response.trim()}`,
-      'it has no quorum: start the other servers of the ensemble',
+      'it has no quorum. If a majority of the servers is running, its log names those that it cannot reach: check the ' +
+        "server.N lines, firewalls, and that no hosts file maps a server's name to 127.0.1.1. Otherwise start the other servers of the ensemble",
     );
   }
   const monitor = parseMonitor(await fourLetterWord(env, server.host, server.port, 'mntr', security));
@@ -77,6 +80,7 @@ async function queryServer(env: Env, server: Address, security: ZooKeeperSecurit
     trouble: undefined,
     syncedFollowers: number('zk_synced_followers'),
     followers: followersIn(number),
+    digestMismatches: number('zk_digest_mismatches_count'),
   };
 }
 
@@ -132,6 +136,8 @@ export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
     );
   }
   findings.push(...leaders.flatMap((leader) => followersOf(leader)));
+  if (leaders.length <= 1)
+    findings.push(...differentNodeCounts(serving), ...serving.flatMap(differentDigests));
   if (findings.length === 0) findings.push({ check: 'quorum', verdict: 'ok', message: summary(serving) });
   return [...findings, ...evenEnsemble(statuses)];
 }
@@ -141,6 +147,32 @@ function followersOf({ name, syncedFollowers, followers }: ServerStatus): Findin
   const remedy = 'they are catching up or too slow: check their disks and zk_pending_syncs in mntr';
   const message = `${followers - syncedFollowers} of ${followers} followers of ${name} are not in sync`;
   return [{ check: 'quorum', verdict: 'warning', message, remedy }];
+}
+
+const RESYNCHRONIZE =
+  "back up every server's data and compare the znodes. If the leader's are correct, stop each server that differs, " +
+  'move its version-2 directories aside and start it again, one server at a time';
+
+/** Servers at one zxid must have the same znodes. This check needs only `srvr`, which is allowed by default. */
+function differentNodeCounts(serving: readonly ServerStatus[]): Finding[] {
+  const zxids = new Set(serving.map(({ facts }) => facts?.zxid));
+  return [...zxids].flatMap((zxid): Finding[] => {
+    const atZxid = serving.filter(({ facts }) => facts?.zxid === zxid);
+    if (new Set(atZxid.map(({ facts }) => facts?.nodes)).size === 1) return [];
+    const counts = atZxid.map(({ name, facts }) => `${name} has ${facts?.nodes} znodes`);
+    const message = `the trees differ at zxid ${zxid}: ${counts.join(', ')}`;
+    // Apache's server can apply a transaction between reading its zxid and counting its znodes.
+    return [
+      { check: 'quorum', verdict: 'problem', message, remedy: `if a second run agrees, ${RESYNCHRONIZE}` },
+    ];
+  });
+}
+
+/** Only a warning, because the count remains after a snapshot from the leader has corrected the tree. */
+function differentDigests({ name, digestMismatches = 0 }: ServerStatus): Finding[] {
+  if (digestMismatches === 0) return [];
+  const message = `the tree of ${name} has differed from the leader's (digest mismatches: ${digestMismatches})`;
+  return [{ check: 'quorum', verdict: 'warning', message, remedy: RESYNCHRONIZE }];
 }
 
 function summary(serving: readonly ServerStatus[]): string {

@@ -1,3 +1,4 @@
+import { addressOf } from '../../../base/address.ts';
 import { errorMessage } from '../../../base/error-message.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { pause } from '../../../base/pause.ts';
@@ -44,9 +45,12 @@ export class ElectionPortError extends Error {
 
   constructor({ host, port }: BindAddress, cause: unknown) {
     const reason = errorMessage(cause);
+    const remedy = /ENOTFOUND|EAI_/.test(reason)
+      ? 'The name does not resolve: correct it, or add it to DNS or the hosts file. If it resolves only after the start, ' +
+        'set electionPortBindRetry=0 to keep trying, or quorumListenOnAllIPs=true to listen on every address'
+      : 'Check that the number in myid is correct, and that no other server uses it';
     super(
-      `cannot listen for elections on ${host ?? '*'}:${port}, the address in this server's server.N line: ${reason}. ` +
-        'Check that the number in myid is correct, and that no other server uses it',
+      `cannot listen for elections on ${host ?? '*'}:${port}, the address in this server's server.N line: ${reason}. ${remedy}`,
       { cause },
     );
   }
@@ -69,6 +73,11 @@ export class ElectionListener {
   /** The ports actually bound, in the order of the addresses. */
   get ports(): number[] {
     return this.listeners.map((listener) => listener.port);
+  }
+
+  /** The addresses actually bound, with names resolved. */
+  get bound(): readonly Pick<Listener, 'host' | 'port'>[] {
+    return this.listeners;
   }
 
   /** Resolves once all addresses are bound. Rejects with ElectionPortError if one cannot be. */
@@ -97,6 +106,7 @@ export class ElectionListener {
         const where = host === undefined ? { port } : { host, port };
         const listener = await net.listen(where, (connection) => this.accept(connection));
         this.listeners.push(listener);
+        env.log.info('listening for elections', { address: addressOf(listener) });
         // The listener was closed during the bind.
         if (this.isClosed) await this.close();
         return;

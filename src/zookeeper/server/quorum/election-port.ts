@@ -1,6 +1,8 @@
 import { addressOf } from '../../../base/address.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { exponentialBackoffMs } from '../../../base/exponential-backoff.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
+import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Connection } from '../../../env/net.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -75,8 +77,11 @@ export class ElectionPort {
   private readonly listener: ElectionListener;
   private readonly links = new Map<number, ElectionLink>();
   private readonly dialing = new Set<number>();
-  /** The address that each server last connected from. */
+  /** The address that each server last connected from, and the one that it announced. */
   private readonly callers = new Map<number, string>();
+  private readonly duplicates: RefusalLog;
+  /** Why the last attempt to connect to each server did not result in a link. */
+  private readonly failures = new Map<number, string>();
   private readonly waiting = new Map<number, Message>();
   private readonly sent = new Map<number, Message>();
   private readonly retries = new Map<number, { count: number; timer: Timer }>();
@@ -85,6 +90,7 @@ export class ElectionPort {
 
   constructor(options: ElectionPortOptions) {
     this.options = options;
+    this.duplicates = new RefusalLog(options.env);
     this.listener = new ElectionListener({
       env: options.env,
       security: options.security,
@@ -98,6 +104,16 @@ export class ElectionPort {
   /** The ports actually bound. */
   get ports(): number[] {
     return this.listener.ports;
+  }
+
+  /** The addresses actually bound, with names resolved. */
+  get bound(): readonly HostAndPort[] {
+    return this.listener.bound;
+  }
+
+  /** The state of the connection to a server, for the log. */
+  describeConnection(id: number): string {
+    return this.links.has(id) ? 'connected' : (this.failures.get(id) ?? 'not connected');
   }
 
   /** Rejects with the network's error when an address cannot be bound. */
@@ -181,9 +197,14 @@ export class ElectionPort {
         ? await security.logIn(connection, this.hello())
         : connection;
     } catch (error) {
+      this.noteFailure(id, errorMessage(error));
       env.log.debug('cannot reach the election port of a server', { id, error: String(error) });
       return undefined;
     }
+  }
+
+  private noteFailure(id: number, cause: string): void {
+    if (this.options.addressesOf(id).length > 0) this.failures.set(id, cause);
   }
 
   private hello(): Buffer {
@@ -208,6 +229,7 @@ export class ElectionPort {
       connection.start({ data: () => undefined, close: () => undefined });
       sayHello();
       connection.end();
+      this.noteFailure(id, 'reachable, but it does not connect back');
       this.retryLater(id);
     }
   }
@@ -232,7 +254,7 @@ export class ElectionPort {
       connection.destroy();
       return;
     }
-    this.noteCaller(id, remoteHost);
+    this.noteCaller(id, remoteHost, message.addresses);
     if (message.serverId === undefined || id > serverId) {
       const link = this.createLink(id, connection);
       this.adopt(id, link);
@@ -248,15 +270,17 @@ export class ElectionPort {
   }
 
   /** Detects duplicate ids. Two servers with one id are never connected at the same time, but alternate. */
-  private noteCaller(id: number, remoteHost: string): void {
+  private noteCaller(id: number, remoteHost: string, announced = 'no address'): void {
+    const caller = `${remoteHost}, announcing ${announced}`;
     const before = this.callers.get(id);
-    if (id >= 0) this.callers.set(id, remoteHost);
-    if (before === undefined || before === remoteHost || !this.links.has(id)) return;
-    this.options.env.log.warn(
+    if (id >= 0) this.callers.set(id, caller);
+    if (before === undefined || before === caller || !this.links.has(id)) return;
+    this.duplicates.warn(
       'a connected server also connects from another address: check for a duplicate myid',
       {
         id,
         remoteHost,
+        announced,
         before,
       },
     );
@@ -280,6 +304,7 @@ export class ElectionPort {
   private adopt(id: number, link: ElectionLink): void {
     this.links.get(id)?.destroy();
     this.links.set(id, link);
+    this.failures.delete(id);
     this.retries.get(id)?.timer.cancel();
     this.retries.delete(id);
     const message = this.waiting.get(id) ?? this.sent.get(id);
@@ -304,6 +329,7 @@ export class ElectionPort {
   private forget(id: number): void {
     this.waiting.delete(id);
     this.sent.delete(id);
+    this.failures.delete(id);
     this.retries.get(id)?.timer.cancel();
     this.retries.delete(id);
   }

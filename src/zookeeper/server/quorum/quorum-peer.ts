@@ -31,6 +31,7 @@ import { ElectionPort } from './election-port.ts';
 import { LeaderTerm } from './leader-term.ts';
 import { LearnerTerm } from './learner-term.ts';
 import { Membership } from './membership.ts';
+import { explainNoQuorum } from './no-quorum.ts';
 import { PeerDatabase } from './peer-database.ts';
 import { PeerEpochs } from './peer-epochs.ts';
 import type { ObserverView, PeerTerm, TermEnd, TermHost } from './peer-term.ts';
@@ -56,6 +57,10 @@ export type QuorumPeerState = 'LOOKING' | 'LEADING' | 'FOLLOWING' | 'OBSERVING' 
 
 /** Delay before a server without a leader starts serving reads (QuorumPeer.run). */
 const READ_ONLY_AFTER_MS = 2000;
+
+/** Longer than an election among servers that start a few seconds apart. */
+const FIRST_WARNING_MS = 15_000;
+const WARNING_INTERVAL_MS = 60_000;
 
 /** Backoff between failed attempts to follow, starting with the second. */
 const FIRST_PAUSE_MS = 100;
@@ -87,6 +92,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private successor: Successor | undefined;
   private term: PeerTerm | undefined;
   private readOnlyTimer: Timer | undefined;
+  private noQuorumTimer: Timer | undefined;
   private electedId: number | undefined;
   private lookingSinceMs = 0;
   /** Undefined while the server is serving. */
@@ -203,8 +209,18 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private beginLooking(): void {
     this.core.stats.lookingCount++;
     this.lookingSinceMs = this.core.monotonicMs();
+    this.warnOfNoQuorumAfter(FIRST_WARNING_MS);
     this.election.startLooking();
     this.awaitReadOnly();
+  }
+
+  private warnOfNoQuorumAfter(delayMs: number): void {
+    this.noQuorumTimer = this.env.timers.after(delayMs, () => {
+      const seconds = Math.round((this.core.monotonicMs() - this.lookingSinceMs) / 1000);
+      const explanation = explainNoQuorum(this.id, this.config, this.electionPort);
+      this.env.log.warn(`no quorum after ${seconds} s. ${explanation}`);
+      this.warnOfNoQuorumAfter(WARNING_INTERVAL_MS);
+    });
   }
 
   async close(): Promise<void> {
@@ -223,6 +239,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private stopElection(): void {
     this.endReadOnly();
     this.pause?.cancel();
+    this.noQuorumTimer?.cancel();
     this.election.stop();
   }
 
@@ -384,6 +401,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
 
   private begin(state: Decision['state'], leader: number): void {
     this.endReadOnly();
+    this.noQuorumTimer?.cancel();
     this.peerState = state;
     this.electedId = leader;
     this.isReconfigured = false;

@@ -80,6 +80,20 @@ describe('an election port', () => {
     }
   });
 
+  it('warns of two servers with one id on one host, at a limited rate', async () => {
+    await withPorts(1, async (sim) => {
+      const warningsAfter = async (ports: number[]) => {
+        for (const announced of ports) {
+          (await connect(sim)).connection.write([hello(2, `stranger:${announced}`)]);
+          await sim.advance(100);
+        }
+        return sim.logLines.filter(({ text }) => text.includes('duplicate myid')).length;
+      };
+      assert.equal(await warningsAfter([3888, 3888]), 0);
+      assert.equal(await warningsAfter(Array.from({ length: 30 }, (_, index) => 3888 + (index % 2))), 10);
+    });
+  });
+
   it('delivers when both servers connect at once', async () => {
     for (let seed = 1; seed <= 30; seed++) {
       await withPorts(

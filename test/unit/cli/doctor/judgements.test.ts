@@ -78,6 +78,23 @@ describe('quorum', () => {
     );
   });
 
+  it('different znode counts are a problem only at the same zxid', () => {
+    const withFollowerAt = (zxid: string) => {
+      const facts = { version: '3.9.5', mode: 'follower', zxid, nodes: 7, connections: 1 };
+      return verdicts([server('a', 'leader'), server('b', 'follower'), server('c', 'follower', { facts })]);
+    };
+    assert.deepEqual(withFollowerAt('0x1c'), [
+      'problem: the trees differ at zxid 0x1c: a has 40 znodes, b has 40 znodes, c has 7 znodes',
+    ]);
+    assert.match(withFollowerAt('0x1b').join(), /^ok/);
+  });
+
+  it('digest mismatches are a warning', () => {
+    assert.deepEqual(verdicts([server('a', 'follower', { digestMismatches: 2 })]), [
+      "warning: the tree of a has differed from the leader's (digest mismatches: 2)",
+    ]);
+  });
+
   it('an even number of servers is a waste', () => {
     assert.match(
       verdicts([server('a', 'leader'), server('b', 'follower')]).at(-1) ?? '',
