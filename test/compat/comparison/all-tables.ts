@@ -7,6 +7,7 @@ import type { Table } from './table.ts';
 export const TABLES: Readonly<Record<string, () => Promise<Table>>> = {
   files: async () => (await import('./files/table.ts')).filesTable,
   streams: async () => (await import('./streams/table.ts')).streamsTable,
+  zookeeper: async () => (await import('./zookeeper/table.ts')).zooKeeperTable,
 };
 
 export const comparisonScenarios: readonly Scenario[] = Object.entries(TABLES).map(([name, load]) => ({

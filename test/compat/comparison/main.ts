@@ -10,7 +10,7 @@ Tables: ${Object.keys(TABLES).join(', ')}
   --build SIDE              judges this side instead of the working tree
   --only TEXT               only cells whose names contain the text; repeat it to select fewer
   --quick                   a fixed sample of each table
-  --fresh                   does not use the releases' cached results
+  --fresh                   does not use the cached results of releases and peers
   --verbose                 prints all observations`;
 
 async function main(): Promise<number> {

@@ -23,12 +23,15 @@ export async function observerOf(
     throw new Error(`the table "${table.name}" has no side "${given}": choose from ${known.join(', ')}`);
   const name = release === undefined ? given : `release ${release}`;
   const checkout = release === undefined ? toolbox.root : await buildRelease(toolbox, release);
-  const file = usesCache && release !== undefined ? cacheFile(table, given, toolbox) : undefined;
+  const peerVersion = table.cachedPeers?.[given];
+  const cachedAs = peerVersion === undefined ? release?.toString() : `${given}-${peerVersion}`;
+  const file = usesCache && cachedAs !== undefined ? cacheFile(table, cachedAs, toolbox) : undefined;
   const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
   const results = new Map(lines.slice(0, -1).map((line) => JSON.parse(line) as Result));
   return {
     name,
-    async observe(cell, seed) {
+    async observe(cell, run) {
+      const seed = peerVersion === undefined ? run : 1;
       const key = `${cellName(cell)}; seed ${seed}`;
       if (results.has(key)) return results.get(key);
       const observation = await table.observe(cell, { name, checkout, toolbox }, seed).catch((cause) => {
@@ -42,12 +45,12 @@ export async function observerOf(
   };
 }
 
-function cacheFile({ name }: Table, release: string, toolbox: Toolbox): string {
+function cacheFile({ name }: Table, side: string, toolbox: Toolbox): string {
   const folder = join(toolbox.sources, 'comparison', name);
   const hash = createHash('sha256').update(process.version);
   for (const file of readdirSync(folder).sort())
     if (file !== 'table.ts') hash.update(readFileSync(join(folder, file)));
   const directory = join(toolbox.cache, 'comparison');
   mkdirSync(directory, { recursive: true });
-  return join(directory, `${name}-${release}-${hash.digest('hex').slice(0, 12)}.ndjson`);
+  return join(directory, `${name}-${side}-${hash.digest('hex').slice(0, 12)}.ndjson`);
 }

@@ -34,6 +34,11 @@ export interface Table<C extends Cell = Cell, O extends Observation = Observatio
   readonly concurrency?: number;
   /** Further sides, which run after the last release. */
   readonly peers?: readonly string[];
+  /**
+   * The versions of the peers whose results do not depend on the working tree. Such a peer runs each cell only once,
+   * and its results are cached like a release's.
+   */
+  readonly cachedPeers?: Readonly<Record<string, string>>;
   readonly measures: { readonly [Name in keyof O]: Measure<O[Name]> };
   /** False for a combination that cannot occur. */
   isPossible?(cell: C): boolean;
