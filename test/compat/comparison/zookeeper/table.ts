@@ -57,8 +57,17 @@ export const zooKeeperTable = defineTable<ZooKeeperCell, Observed>({
     if (side.name !== APACHE) return withSimulatedHosts(side, seed, (hosts) => observe(cell, hosts));
     return runsOnApache(cell) ? withApacheHosts(side.toolbox, (hosts) => observe(cell, hosts)) : undefined;
   },
-  tradeOff(_cell, measure, { side }) {
+  tradeOff(cell, measure, { ours, theirs, side }) {
     if (side === APACHE && measure !== 'lost') return 'only losing data that Apache keeps is a failure';
+    if (measure === 'notServed' && theirs.treesDiffer && !ours.treesDiffer && ours.lost.length === 0)
+      return 'members must serve one tree, and the other trees stay on disk';
+    if (cell.while !== 'running') return undefined;
+    if (measure === 'refused' && cell.files.startsWith('emptied'))
+      return 'a server without a data directory cannot store the writes that it would acknowledge';
+    const removesFilesInUse = /emptied|restored|cloned/.test(cell.files);
+    const warnsOfDeletion = ours.warningsWithoutLoss.some((text) => text.includes('was deleted while'));
+    if (measure === 'warningsWithoutLoss' && removesFilesInUse && warnsOfDeletion)
+      return 'files that a server was using were deleted';
     return undefined;
   },
 });
