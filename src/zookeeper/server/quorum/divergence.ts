@@ -39,6 +39,7 @@ export class TreeSample {
   private readonly digest: bigint;
   /** The persistent znodes nearest to the root. */
   private readonly stats = new Map<string, ReturnType<DataTree['statOf']>>();
+  private readonly hasAllZnodes: boolean;
 
   constructor(tree: DataTree, committedZxid: number) {
     this.lastZxid = tree.lastProcessedZxid;
@@ -54,12 +55,27 @@ export class TreeSample {
       for (const name of node.childNames().slice(0, SAMPLED_ZNODES - paths.length))
         paths.push(path === '/' ? `/${name}` : `${path}/${name}`);
     }
+    this.hasAllZnodes = paths.length < SAMPLED_ZNODES;
+  }
+
+  /** Whether the other tree is known to have every persistent znode, with the same data and ACL. */
+  private isContainedIn(other: DataTree): boolean {
+    const fields = ['czxid', 'ctime', 'mzxid', 'mtime', 'aversion'] as const;
+    return (
+      this.hasAllZnodes &&
+      [...this.stats].every(([path, own]) => {
+        const node = other.get(path);
+        return node !== undefined && fields.every((field) => other.statOf(node)[field] === own[field]);
+      })
+    );
   }
 
   /** How to keep the sampled tree's files. Undefined if they hold nothing that `leaderTree` lacks. */
   copyKind(leaderTree: DataTree): CopyKind | undefined {
     if (this.lastZxid === 0 || (leaderTree.hasDigest && leaderTree.digest === this.digest)) return undefined;
-    if (epochOf(this.lastZxid) === 0 || leaderTree.lastProcessedZxid < this.committedZxid) return 'diverged';
+    if (leaderTree.lastProcessedZxid < this.committedZxid) return 'diverged';
+    // The zxids of a standalone server come from no common leader, so they do not show that it is only behind.
+    if (epochOf(this.lastZxid) === 0 && !this.isContainedIn(leaderTree)) return 'diverged';
     let inCommon = 0;
     for (const [path, own] of this.stats) {
       const node = leaderTree.get(path);
