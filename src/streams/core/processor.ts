@@ -26,6 +26,8 @@ export interface Cancellable {
 export interface EventClock {
   /** Infinity if the task has none. */
   readonly watermark: number;
+  /** The time that decides what is late. It is below the watermark while that assumes ordered input. */
+  readonly confirmed: number;
   /** The highest observed timestamp that the watermark has not reached yet, or -1. */
   readonly pendingTime: number;
   /** Returns the time to which a record with this timestamp advances the operator now. */
@@ -73,5 +75,5 @@ export interface ProcessorContext<K = unknown, V = unknown> {
    * When the watermark rises, `advance` receives the time that the observed records then reach. `delayMs` is how far
    * the timestamp of a result can be behind the stream time at which it is due.
    */
-  eventClock(advance: (streamTime: number) => void, delayMs?: number): EventClock;
+  eventClock(advance: (streamTime: number) => void, delayMs?: number, onConfirmed?: () => void): EventClock;
 }

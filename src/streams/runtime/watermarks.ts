@@ -30,11 +30,14 @@ interface Pending {
   readonly ends: TaskProgress['ends'];
   readonly lookup: number;
   readonly mayFlush: boolean;
+  /** Whether the task or an upstream task had input left. */
+  readonly hasInput: boolean;
 }
 
 /** A local task with a watermark. */
 interface Reader {
   readonly local: LocalTask;
+  unconfirmed?: { readonly time: number; readonly dueMs: number };
   /** Oldest first. */
   readonly pending: Pending[];
   /** The number of the last lookup that was applied. */
@@ -67,6 +70,8 @@ const MAX_INTERVAL_MS = 500;
 const FOLLOW_IDLE_MS = 10_000;
 /** How long a stop waits for lookups, which take seconds while a broker is down. */
 const MAX_FINISH_MS = 500;
+/** How long a backlog can still deliver records behind a lookup. It also limits the state that is kept for them. */
+const CONFIRMATION_DELAY_MS = 1000;
 const MAX_PENDING = 32;
 /** Of a longer time between two lookups, the rest was an outage or a jump of a test clock, and is not a stall. */
 const MAX_COUNTED_MS = 5000;
@@ -176,7 +181,9 @@ export class Watermarks {
         assert(next.lookup > reader.lookup, 'watermarks are applied in the order of their lookups');
         reader.lookup = next.lookup;
         // An upstream record from the future that never reaches this task must not close its later windows.
-        task.raiseWatermark(Math.min(next.time, task.unlimitedTime), next.mayFlush);
+        const time = Math.min(next.time, task.unlimitedTime);
+        const isEarly = next.hasInput && task.watermark.followsInputs;
+        task.raiseWatermark(time, next.mayFlush, isEarly ? this.delayConfirmation(reader, time) : time);
       }
       const sinceMs = task.watermark.target === reader.target ? reader.heldSinceMs : undefined;
       reader.target = task.watermark.target;
@@ -220,6 +227,15 @@ export class Watermarks {
     this.advance();
   }
 
+  /** Unread records may be behind `time`. Returns the time of an earlier lookup that is confirmed instead, or -1. */
+  private delayConfirmation(reader: Reader, time: number): number {
+    const nowMs = this.env.clock.monotonicMs();
+    const { unconfirmed } = reader;
+    if (unconfirmed !== undefined && nowMs < unconfirmed.dueMs) return -1;
+    reader.unconfirmed = { time, dueMs: nowMs + CONFIRMATION_DELAY_MS };
+    return unconfirmed?.time ?? -1;
+  }
+
   private async lookUp(): Promise<void> {
     const { options, readers, tasks } = this;
     const lookup = ++this.lookups;
@@ -247,11 +263,12 @@ export class Watermarks {
         if (own === undefined) continue;
         if (local.state !== 'running') {
           reader.offsetSum = local.offsetSum;
-          task.watermark.time = own.watermark;
+          task.watermark.set(own.watermark);
           continue;
         }
         const { unreadTime, ends } = own;
-        const limits = getOrPut(upstreamLimits, subtopology, () => this.limitsFor(assigned, progress))
+        const upstream = getOrPut(upstreamLimits, subtopology, () => this.limitsFor(assigned, progress));
+        const limits = upstream
           .concat({ id, time: unreadTime, stall: `${id} ${unreadTime}` })
           .filter((limit) => limit.time < time)
           .sort((a, b) => a.time - b.time);
@@ -262,7 +279,8 @@ export class Watermarks {
         const mayFlush = !this.isAlone && live.get(reader.heldBy ?? '') === undefined;
         reader.heldBy = lowest?.id;
         if (ends.some(({ end }) => end === Infinity)) continue;
-        const next = { time: lowest?.time ?? time, ends, lookup, mayFlush };
+        const hasInput = unreadTime < Infinity || upstream.length > 0;
+        const next = { time: lowest?.time ?? time, ends, lookup, mayFlush, hasInput };
         if (isHeldBack(local) && next.time > task.watermark.target) this.intervalMs = this.minIntervalMs;
         pending.splice(MAX_PENDING - 1, 1, next);
       }
@@ -335,7 +353,7 @@ function isHeldBack({ task }: LocalTask): boolean {
 }
 
 function isBehind({ task }: LocalTask): boolean {
-  return task.watermark.target < task.unlimitedTime;
+  return task.watermark.confirmed < task.unlimitedTime;
 }
 
 /** A task that restores needs its committed watermark, so that its stores keep the windows that are still open. */

@@ -302,11 +302,16 @@ class RunningNode implements ProcessorContext {
     this.nodes.idleCallbacks.push((streamTime) => this.runAt(streamTime, advance));
   }
 
-  eventClock(advance: (streamTime: number) => void, delayMs = 0): EventClock {
+  eventClock(advance: (streamTime: number) => void, delayMs = 0, onConfirmed?: () => void): EventClock {
     const { watermark, options } = this.scope;
     watermark.addDelay(delayMs, options.readersOf?.(this.node) ?? []);
     const lowestHeld = this.nodes.heldBefore(this.node.kind === 'processor' ? this.node.stores : undefined);
-    return watermark.addClock(this, (streamTime) => this.runAt(streamTime, advance), lowestHeld);
+    return watermark.addClock(
+      this,
+      (streamTime) => this.runAt(streamTime, advance),
+      lowestHeld,
+      onConfirmed && (() => this.runAt(this.streamTime, onConfirmed)),
+    );
   }
 
   private receive(record: StreamRecord, parent: RunningNode): void {

@@ -4,6 +4,20 @@ import { RECORD_OVERHEAD } from './dead-letters.ts';
 import type { TaskStore } from './options.ts';
 import type { Scope } from './scope.ts';
 import { undoableBytes } from './undoable-bytes.ts';
+import type { Watermark } from './watermark.ts';
+
+/** Makes the stores of a join keep the matches of all records that are not late. */
+class ConfirmedWatermark {
+  private readonly watermark: Watermark;
+
+  constructor(watermark: Watermark) {
+    this.watermark = watermark;
+  }
+
+  get time(): number {
+    return Math.min(this.watermark.time, this.watermark.confirmed);
+  }
+}
 
 /** A class, because V8 keeps an object literal with getters as a dictionary, and every put reads several fields. */
 class TaskStoreContext implements StoreContext {
@@ -28,7 +42,7 @@ class TaskStoreContext implements StoreContext {
     this.cacheEntries = options.cacheEntries;
     this.cacheAccount = options.cacheAccount;
     this.undo = undo;
-    this.watermark = scope.watermark;
+    this.watermark = spec.kind === 'join' ? new ConfirmedWatermark(scope.watermark) : scope.watermark;
     this.warn = (text, fields) => options.warn?.(text, fields);
     this.isLogged = spec.changelogConfigs !== undefined;
     if (undo === undefined) return;

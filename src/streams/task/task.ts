@@ -172,10 +172,11 @@ export class Task {
    * Closes what the watermark has kept open up to this time. What depends on a cache or on asynchronous work follows
    * later. The caches are flushed for it only with `mayFlush`, or if the task is idle.
    */
-  raiseWatermark(target: number, mayFlush = false): void {
+  raiseWatermark(target: number, mayFlush = false, confirmed = target): void {
     const { watermark } = this;
     watermark.target = Math.max(watermark.target, target);
     this.guarded(() => {
+      watermark.confirm(confirmed);
       this.applyWatermark();
       if (watermark.time < watermark.target && (mayFlush || this.idle.reached >= 0)) this.flushCaches();
       if (!this.isFlushing) this.applyIdleTime();

@@ -7,6 +7,8 @@ type Metadata = Pick<ProcessorContext, 'getMetadata' | 'setMetadata'>;
 /** One operator's copy of the watermark. The highest timestamp beyond it is committed with the offsets. */
 class OperatorClock implements EventClock {
   watermark: number;
+  confirmed: number;
+  onConfirmed: (() => void) | undefined;
   readonly entry: string;
   readonly advance: (time: number) => void;
   /** The lowest timestamp that a cache or asynchronous work holds in front of the operator, or Infinity. */
@@ -21,6 +23,7 @@ class OperatorClock implements EventClock {
     lowestHeld: () => number,
   ) {
     this.watermark = watermark;
+    this.confirmed = watermark;
     this.entry = entry;
     this.metadata = metadata;
     this.advance = advance;
@@ -44,6 +47,8 @@ export class Watermark {
   time: number;
   /** The time to which {@link apply} raises the watermark. */
   target: number;
+  /** The time that decides what is late. It is below `target` while that assumes ordered input. */
+  confirmed: number;
   /** Whether all input passes through one chain of tasks, so that each record also tells how far they are. */
   followsRecords = false;
   /** Whether it rises before each record, to the lowest timestamp that the task's inputs can still have. */
@@ -60,6 +65,7 @@ export class Watermark {
     this.times = times;
     this.time = isUsed ? -1 : Infinity;
     this.target = this.time;
+    this.confirmed = this.time;
   }
 
   /** The highest timestamp that an operator has seen beyond the watermark, or -1. */
@@ -76,7 +82,21 @@ export class Watermark {
   set(time: number): void {
     this.time = time;
     this.target = time;
-    for (const clock of this.clocks) clock.watermark = time;
+    this.confirmed = time;
+    for (const clock of this.clocks) {
+      clock.watermark = time;
+      clock.confirmed = time;
+    }
+  }
+
+  /** Raises `confirmed`. Parents learn it first, so that what they release is not late for their children. */
+  confirm(time: number): void {
+    if (time <= this.confirmed) return;
+    for (const clock of this.clocks) {
+      clock.confirmed = time;
+      clock.onConfirmed?.();
+    }
+    this.confirmed = time;
   }
 
   /** Call it before a record raises the task's `streamTime`. It does not skip what waits for the watermark. */
@@ -85,8 +105,14 @@ export class Watermark {
       this.set(timestamp);
   }
 
-  addClock(metadata: Metadata, advance: (time: number) => void, lowestHeld: () => number): EventClock {
+  addClock(
+    metadata: Metadata,
+    advance: (time: number) => void,
+    lowestHeld: () => number,
+    onConfirmed?: () => void,
+  ): EventClock {
     const clock = new OperatorClock(this.time, `#${this.clocks.length}`, metadata, advance, lowestHeld);
+    clock.onConfirmed = onConfirmed;
     this.clocks.push(clock);
     return clock;
   }

@@ -86,32 +86,46 @@ describe('a left join', () => {
     assert.deepEqual(results, ['1010 1000']);
   });
 
-  withBroker(
-    'misses only the first extracted timestamp that is behind, even if disorder grows',
-    async ({ env, admin, producer }) => {
-      const names = ['pings', 'replies'];
-      await admin.createTopics(names.map((name) => ({ name })));
-      for (let at = 0; at < 100; at++) {
-        const value = `${at * (at % 10 === 9 ? 500 : 1000)}`;
-        await producer.sendMany(names.map((topic) => ({ topic, key: `device${at}`, value })));
-      }
-      let matches = 0;
-      const built = streams.topology((from) => {
-        const read = (name: string) =>
-          from.stream(streams.topic(name, { key: serdes.stringSerde, value: serdes.stringSerde }), {
-            timestamp: ({ value }) => Number(value),
-          });
-        read('pings')
-          .leftJoin(read('replies'), (ping, reply) => ping === reply, { withinMs: 100 })
-          .forEach(({ value }) => {
-            if (value) matches++;
-          });
-      });
-      const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app' });
-      await Promise.all([app.run(), app.caughtUp().then(() => app.stop())]);
-      assert.ok(matches >= 99, `${matches} matches`);
-    },
-  );
+  const growing = (at: number): number => at * (at % 10 === 9 ? 500 : 1000);
+  const jittered = (at: number): number => 2000 + at * 10 - ((at * 2) % 13) * 100;
+  for (const { timeOf, length, graceMs, isRekeyed } of [
+    { timeOf: growing, length: 100, graceMs: 0, isRekeyed: false },
+    { timeOf: growing, length: 100, graceMs: 0, isRekeyed: true },
+    { timeOf: jittered, length: 5000, graceMs: 6000, isRekeyed: true },
+  ])
+    withBroker(
+      `and a count beside it lose nothing of a backlog with ${timeOf.name} disorder (grace ${graceMs}, rekey ${isRekeyed})`,
+      async ({ env, admin, producer }) => {
+        const names = ['pings', 'replies'];
+        const texts = { key: serdes.stringSerde, value: serdes.stringSerde };
+        await admin.createTopics(names.map((name) => ({ name, partitions: 2 })));
+        for (const topic of names)
+          await producer.sendMany(
+            Array.from({ length }, (_, at) => ({ topic, key: `device${at}`, value: `${timeOf(at)}` })),
+          );
+        const results = { matched: 0, unmatched: 0, late: 0 };
+        const built = streams.topology((from) => {
+          const read = (name: string) => {
+            const input = from.stream(streams.topic(name, texts), {
+              timestamp: ({ value }) => Number(value),
+            });
+            return isRekeyed ? input.rekey(({ key }): string | null => `${key}x`, texts) : input;
+          };
+          const pings = read('pings');
+          pings
+            .leftJoin(read('replies'), (ping, reply) => ping === reply, { withinMs: 100, graceMs })
+            .forEach(({ value }) => void results[value ? 'matched' : 'unmatched']++);
+          pings
+            .groupByKey()
+            .windowedBy(streams.tumbling({ sizeMs: 1000, graceMs }))
+            .count();
+        });
+        const onLate = () => void results.late++;
+        const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app', onLate });
+        await Promise.all([app.run(), app.caughtUp().then(() => app.stop())]);
+        assert.deepEqual(results, { matched: length, unmatched: 0, late: 0 });
+      },
+    );
 
   withBroker('is not delayed by an offline partition of another task', async (setup) => {
     const { admin, cluster } = setup;

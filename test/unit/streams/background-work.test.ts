@@ -7,6 +7,7 @@ import { checkConfigs, raiseDurations } from '../../../src/streams/assignment/to
 import { Purger } from '../../../src/streams/runtime/purger.ts';
 import { untilAvailable } from '../../../src/streams/runtime/retry.ts';
 import { Watermarks } from '../../../src/streams/runtime/watermarks.ts';
+import { Watermark } from '../../../src/streams/task/watermark.ts';
 
 const UNAVAILABLE = new KafkaError('TIMED_OUT', 'no broker', { retriable: true });
 
@@ -79,8 +80,9 @@ describe('the watermarks of an instance', () => {
   /** A local task at the time 100, whose upstream task is at 40 on another instance. */
   function reading() {
     const manual = manualEnv();
-    const watermark = { time: -1, target: -1 };
-    const raiseWatermark = (time: number) => Object.assign(watermark, { time, target: time });
+    const watermark = new Watermark(new Map(), true);
+    const raiseWatermark = (time: number, _mayFlush: boolean, confirmed: number) =>
+      Object.assign(watermark, { time, target: time }).confirm(confirmed);
     const times = { streamTime: 100, unlimitedTime: 100 };
     const task = { watermark, topics: ['r'], nextOffset: () => 0, raiseWatermark, ...times };
     const local = { state: 'running', assigned: READER, inputs: [{}], task, offsetSum: 0 };
@@ -134,6 +136,20 @@ describe('the watermarks of an instance', () => {
     const { clock, warnings, watermark, lookUp } = reading();
     for (let count = 0; count < 20 && watermark.time < 100; count++) await lookUp();
     assert.deepEqual([clock.now, warnings.length], [2620, 1]);
+  });
+
+  it('are confirmed a second later while input is unread, if they advance between records', async () => {
+    const { clock, watermark, writer, lookUp } = reading();
+    watermark.followsInputs = true;
+    await lookUp();
+    assert.deepEqual([watermark.time, watermark.confirmed], [40, -1]);
+    writer.watermark = 50;
+    clock.now += 1000;
+    await lookUp();
+    assert.deepEqual([watermark.time, watermark.confirmed], [50, 40]);
+    writer.hasInput = false;
+    await lookUp();
+    assert.deepEqual([watermark.time, watermark.confirmed], [100, 100]);
   });
 
   it('give a task that restores its committed watermark, once for each position', async () => {

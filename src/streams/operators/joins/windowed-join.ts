@@ -42,6 +42,8 @@ export class WindowedJoin {
   #streamTime: number;
   /** The unmatched records are scanned when the window of a record with this timestamp has closed. */
   #scanTime: number;
+  /** The highest stream time at which an unmatched record was stored after its window had closed, or -1. */
+  #overdueTime = -1;
 
   constructor(
     kind: JoinKind,
@@ -69,7 +71,11 @@ export class WindowedJoin {
       this.#emitUnmatched(NO_HEADERS);
     };
     const delayMs = kind === 'inner' ? 0 : Math.max(window.beforeMs, window.afterMs) + window.graceMs;
-    this.#clock = context.eventClock(advance, delayMs);
+    this.#clock = context.eventClock(advance, delayMs, () => {
+      if (this.#overdueTime < 0 || this.#overdueTime > this.#clock.confirmed) return;
+      this.#overdueTime = -1;
+      this.#emitUnmatched(NO_HEADERS);
+    });
     if (kind !== 'inner') context.onIdle(advance);
   }
 
@@ -93,14 +99,17 @@ export class WindowedJoin {
       this.#emit(isLeft, key, value, match.value, Math.max(timestamp, match.timestamp), headers);
     }
     if (matches.length > 0) return;
+    const confirmedTime = Math.min(this.#streamTime, this.#clock.confirmed);
     if (!emitsUnmatched) {
-      if (this.#isClosed(isLeft, timestamp)) context.drop(record, 'late');
-    } else if (to < this.#streamTime) {
+      if (this.#isClosed(isLeft, timestamp, confirmedTime)) context.drop(record, 'late');
+    } else if (to < confirmedTime) {
       // As in Kafka Streams, the grace period does not apply to a record that arrives after its window's end.
       this.#emit(isLeft, key, value, null, timestamp, headers);
     } else {
       this.#unmatched?.add(isLeft, key, value, timestamp);
-      if (timestamp < this.#scanTime) this.#setScanTime(timestamp);
+      // Its match may be just as far behind, so an overdue record does not make a scan due.
+      if (this.#isClosed(isLeft, timestamp)) this.#overdueTime = this.#streamTime;
+      else if (timestamp < this.#scanTime) this.#setScanTime(timestamp);
     }
   }
 
@@ -158,8 +167,8 @@ export class WindowedJoin {
     return isLeft ? this.#window.afterMs : this.#window.beforeMs;
   }
 
-  #isClosed(isLeft: boolean, timestamp: number): boolean {
-    return timestamp + this.#aheadMs(isLeft) + this.#window.graceMs < this.#streamTime;
+  #isClosed(isLeft: boolean, timestamp: number, time = this.#streamTime): boolean {
+    return timestamp + this.#aheadMs(isLeft) + this.#window.graceMs < time;
   }
 
   #advance(timestamp: number): void {

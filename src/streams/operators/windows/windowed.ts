@@ -43,6 +43,8 @@ export abstract class WindowAccumulator<S extends PositionedStore = PositionedSt
   /** The highest timestamp that the aggregation has seen, or that the idle timeout has reached, up to the watermark. */
   protected streamTime: number;
   private readonly clock: EventClock;
+  /** Whether a window's close releases a result. Other windows stay open until the watermark is confirmed. */
+  private readonly isFinal: boolean;
   /** Stream time minus this is the close time, which Kafka Streams commits for emit on close. */
   private readonly closeDelayMs: number;
   /** The close time minus this is the position of the first open window. */
@@ -62,6 +64,7 @@ export abstract class WindowAccumulator<S extends PositionedStore = PositionedSt
     this.store = store;
     this.closeDelayMs = closeDelayMs;
     this.lengthMs = lengthMs;
+    this.isFinal = aggregation.emitOnClose || aggregation.finalResults;
     // An update that fails downstream must be undone here too, or the next one would have a wrong old value.
     const mayBeUndone = context.undo !== undefined && aggregation.sendOldValues && !aggregation.finalResults;
     this.forwardsWrites =
@@ -74,7 +77,13 @@ export abstract class WindowAccumulator<S extends PositionedStore = PositionedSt
       : aggregation.finalResults
         ? lengthMs
         : 0;
-    this.clock = context.eventClock((time) => this.advance(time, NO_HEADERS), delayMs);
+    this.clock = context.eventClock(
+      (time) => this.advance(time, NO_HEADERS),
+      delayMs,
+      () => {
+        if (!this.isFinal) store.retainFrom(this.firstNeeded());
+      },
+    );
     this.emitted = context.getMetadata(aggregation.storeName);
     // Kafka Streams 3.9 starts again at -1, which reopens closed windows. After a crash the store can be
     // ahead of the committed offsets, and the records that are processed again must not count as late.
@@ -116,7 +125,8 @@ export abstract class WindowAccumulator<S extends PositionedStore = PositionedSt
   }
 
   protected firstOpen(streamTime: number): number {
-    return streamTime - this.closeDelayMs - this.lengthMs;
+    const time = this.isFinal ? streamTime : Math.min(streamTime, this.clock.confirmed);
+    return time - this.closeDelayMs - this.lengthMs;
   }
 
   /**

@@ -20,6 +20,8 @@ export type Observed = {
   readonly late: number;
   /** The input records that are part of a result. */
   readonly counted?: number;
+  /** The records that a join reports as unmatched, and also with a match. */
+  readonly falselyUnmatched?: number;
   /** From the last write, or from the start after a backlog, to the last result. */
   readonly delayMs?: number;
 };
@@ -56,7 +58,17 @@ export async function observe(
   const wrong = keys.filter((key) => `${sequences.get(key)}` !== `${reference.sequences.get(key)}`);
   if (hasSequences(cell)) return { wrongKeys: wrong.length, ...measures };
   if (shapeOf(cell).operator.samples === true) return measures;
-  return { counted: new Set(`${[...sequences.values()]}`.match(/@\d+/g)).size, ...measures };
+  const results = [...sequences.values()].flat().map(String);
+  const isUnmatched = (result: string): boolean => result.split(' ', 2).includes('null');
+  const matched = recordsIn(results.filter((result) => !isUnmatched(result)));
+  const falselyUnmatched = [...recordsIn(results.filter(isUnmatched))].filter((one) =>
+    matched.has(one),
+  ).length;
+  return { counted: recordsIn(results).size, falselyUnmatched, ...measures };
+}
+
+function recordsIn(results: readonly string[]): Set<string> {
+  return new Set(`${results}`.match(/@\d+/g));
 }
 
 /** Each partition has its own stream time, and so its own test. */

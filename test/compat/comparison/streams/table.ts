@@ -4,7 +4,7 @@ import { type Observed, observe } from './observe.ts';
 import type { Library } from './topologies.ts';
 
 const MODULES = ['src/streams/index.js', 'src/clients/kafka/common/serde.js'];
-const RELEASING = ['left join', 'window store', 'final windows merged with their input'];
+const RELEASING = ['window store', 'final windows merged with their input'];
 const MAX_UNFORESEEN = 3;
 
 export const streamsTable = defineTable<StreamsCell, Required<Observed>>({
@@ -28,6 +28,7 @@ export const streamsTable = defineTable<StreamsCell, Required<Observed>>({
     wrongKeys: lessIsBetter,
     late: lessIsBetter,
     counted: moreIsBetter,
+    falselyUnmatched: lessIsBetter,
     delayMs: slowerByMoreThan(250),
   },
   tradeOff({ operator, arrival, timestamps }, measure, { ours, theirs, side }) {

@@ -67,6 +67,18 @@ export const OPERATORS = {
     build: ({ left, right, texts }) => left.join(right(), pair, joined(texts)),
   },
   'left join': { build: ({ left, right, texts }) => left.leftJoin(right(), pair, joined(texts)) },
+  'left join with grace': {
+    build: ({ left, right, texts }) => left.leftJoin(right(), pair, { graceMs: 10_000, ...joined(texts) }),
+  },
+  'window updates beside a left join': {
+    showsArrival: true,
+    isUncached: true,
+    changesKeys: true,
+    build(context) {
+      context.left.leftJoin(context.right(), pair, joined(context.texts)).forEach(() => {});
+      return byKey(tumbled(context));
+    },
+  },
   'outer join': { build: ({ left, right, texts }) => left.outerJoin(right(), pair, joined(texts)) },
   'table join with grace': {
     build: ({ left, versions, texts }) =>
