@@ -93,6 +93,8 @@ export interface Disk {
    */
   appendAsync?(path: string, bytes: Uint8Array): Promise<void>;
   readFile(path: string): Buffer;
+  /** Resolves a path against the current working directory. Absent on disks that have none. */
+  absolutePath?(path: string): string;
   /** Returns undefined if the path does not exist. */
   stat(path: string): DiskStat | undefined;
   statAsync?(path: string): Promise<DiskStat | undefined>;

@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { isError } from '../../base/realm.ts';
 import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode, Volume } from '../disk.ts';
@@ -25,6 +25,7 @@ const FILE_PERMISSIONS = 0o644;
 export class NodeDisk implements Disk {
   readonly heldFiles: HeldFileRetry;
   readonly hasWriter = hasWriter;
+  readonly absolutePath: (path: string) => string = resolve;
   private readonly paces = new Map<number, DiskStallDetector>();
   private readonly threads: ThreadShares;
   private readonly log: Log | undefined;

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import { Sequence } from '../../base/collections.ts';
 import { errorMessage } from '../../base/error-message.ts';
@@ -84,6 +84,8 @@ export class Store {
   private readonly options: StoreOptions;
   private readonly snapDirectory: string;
   private readonly logDirectory: string;
+  /** Where the directories were at startup. A program that embeds the server may change its working directory. */
+  private readonly absoluteDirectories = new Map<string, string | undefined>();
   private readonly locks: DiskLock[] = [];
   private openLog: TxnLog | undefined;
   private readonly setAside: SetAside;
@@ -402,9 +404,11 @@ export class Store {
     const { disk } = this.env;
     const needed = () => [this.openLog?.openPath, this.snapshotPath];
     for (const path of needed()) {
-      if (path === undefined || (await statAsync(disk, path)) !== undefined || !needed().includes(path))
-        continue;
-      if ((await statAsync(disk, dirname(path))) !== undefined) return path;
+      if (path === undefined) continue;
+      const directory = this.absoluteDirectories.get(dirname(path)) ?? dirname(path);
+      const exists = (await statAsync(disk, `${directory}/${basename(path)}`)) !== undefined;
+      if (exists || !needed().includes(path)) continue;
+      if ((await statAsync(disk, directory)) !== undefined) return path;
       this.lose(
         `${dirname(path)} was deleted while the server was running, so new transactions would be lost. Restore it from a ` +
           'backup, or restart an ensemble member with only its myid file. Stop a server before you delete its files',
@@ -450,6 +454,7 @@ export class Store {
     const hadLogDirectory = disk.stat(this.logDirectory) !== undefined;
     for (const directory of directories) {
       this.prepareDirectory(directory);
+      this.absoluteDirectories.set(directory, disk.absolutePath?.(directory));
       const lock = disk.lock(directory, () =>
         this.lose(
           `another server has taken ${directory} over while this process was paused: this server no longer writes to it`,

@@ -50,6 +50,28 @@ describe('a standalone server', () => {
       assert.equal(countLogged(zk, `${path} was deleted`), 1);
     });
 
+  scenario('starts only one new log while a deleted snapshot cannot be replaced', async (zk) => {
+    const client = await zk.client(1);
+    const { disk } = zk.host(1).env;
+    let isFull = true;
+    disk.renameAsync = async (from, to) => {
+      if (isFull) throw new Error('ENOSPC');
+      disk.rename(from, to);
+    };
+    disk.remove('/data/version-2/snapshot.0');
+    for (let index = 0; index < 6; index++) {
+      await zk.sim.advance(5000);
+      await write(client, `/n${index}`);
+    }
+    assert.equal(disk.list('/logs/version-2').filter((name) => name.startsWith('log.')).length, 2);
+    assert.equal(countLogged(zk, 'was deleted'), 1);
+    assert.ok(countLogged(zk, 'cannot write a snapshot') > 1);
+    isFull = false;
+    await zk.sim.advance(6000);
+    await restart(zk);
+    assert.ok(zk.tree(1).get('/n5'));
+  });
+
   for (const directory of ['/data', '/logs'])
     scenario(`stops if ${directory} is deleted`, async (zk) => {
       zk.host(1).env.disk.removeDirectory(directory);

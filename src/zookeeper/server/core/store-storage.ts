@@ -46,6 +46,7 @@ export class StoreStorage implements ServerStorage {
   private hasReplayed = false;
   /** The last transaction that may be in a deleted file, until a snapshot has it. */
   private deletedUpTo: number | undefined;
+  private lastDeletedPath: string | undefined;
   /** Set while the server serves. */
   private deletionTimer: Timer | undefined;
   private isCheckingFiles = false;
@@ -98,7 +99,9 @@ export class StoreStorage implements ServerStorage {
     });
     this.isCheckingFiles = false;
     if (deletionTimer !== this.deletionTimer) return;
-    if (path !== undefined) {
+    const isBeingRepaired = this.deletedUpTo !== undefined && path === this.lastDeletedPath;
+    if (path !== undefined && !isBeingRepaired) {
+      this.lastDeletedPath = path;
       env.log.warn(
         `${path} was deleted while the server was running: saving the data in a new snapshot. Remove old files only with ` +
           'autopurge.purgeInterval or zkCleanup.sh, and keep dataDir in a place that is not cleaned, unlike /tmp',
