@@ -98,6 +98,8 @@ describe('a running broker', () => {
       host.restart().disk.removeDirectory('/zookeeper');
       await cluster.startZooKeeper();
       // ZooKeeper refuses the broker until it reaches the zxid that the broker has seen.
+      await cluster.sim.advance(15_000);
+      assert.ok(cluster.logged(/is unavailable.*may have lost data.*zxid 0x[0-9a-f]+/));
       await cluster.zookeeper(async (client) => {
         for (let index = 0; index < 100; index++) await client.create(`/other-${index}`);
       });

@@ -1,5 +1,6 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../base/byte-writer.ts';
+import { hex } from '../../../base/hex.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { isTlsAlert } from '../../../base/tls-alert.ts';
 import type { Env } from '../../../env/env.ts';
@@ -76,6 +77,7 @@ export class SessionConnection {
   private readonly frames: FrameAssembler;
   private connection: Connection | undefined;
   private readonly security: ZooKeeperSecurity;
+  private readonly lastZxidSeen: number;
   private isInHandshake = false;
   private hasConnectResponse = false;
   /** Set while SASL authentication is in progress. */
@@ -110,6 +112,7 @@ export class SessionConnection {
     this.server = server;
     this.handler = handler;
     this.security = options.security;
+    this.lastZxidSeen = options.greeting.lastZxidSeen;
     this.frames = new FrameAssembler(options.maxFrameBytes, checkResponseLength);
     this.timer = env.timers.after(options.timeoutMs, () => {
       const reason = `${this.name} did not respond within ${options.timeoutMs} ms`;
@@ -201,7 +204,9 @@ export class SessionConnection {
     }
     const wish = this.security.shakeHands === undefined ? 'TLS' : 'another certificate';
     const text = `${this.name} closed the connection without a response (it may not be serving, or may require ${wish})`;
-    return { text, isLasting: false };
+    if (this.lastZxidSeen === 0) return { text, isLasting: false };
+    const hint = `If it serves other clients, it may have lost data: it refuses this client until it has zxid ${hex(this.lastZxidSeen)}`;
+    return { text: `${text}. ${hint}`, isLasting: false };
   }
 
   private greet(connection: Connection, greeting: ConnectRequest): void {

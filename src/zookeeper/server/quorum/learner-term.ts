@@ -1,3 +1,5 @@
+import { addressOf } from '../../../base/address.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { exponentialBackoffMs } from '../../../base/exponential-backoff.ts';
 import type { Connection } from '../../../env/net.ts';
 import type { EncodedTxn } from '../../../wire/zookeeper/txn-entry.ts';
@@ -124,12 +126,14 @@ export class LearnerTerm implements PeerTerm {
     const limit = ensemble.connectToLearnerMasterLimit || ensemble.initLimit;
     const untilMs = env.clock.monotonicMs() + limit * core.config.tickTimeMs;
     const addresses = this.options.leaderAddresses.map(({ host, quorumPort: port }) => ({ host, port }));
+    let cause = '';
     for (let attempt = 1; attempt <= CONNECT_ATTEMPTS && !this.isStopped; attempt++) {
       const timeoutMs = untilMs - env.clock.monotonicMs();
-      if (timeoutMs <= 0) return undefined;
+      if (timeoutMs <= 0) break;
       try {
         return await connectFirst(core.security.peers.quorumNet, addresses, timeoutMs);
       } catch (error) {
+        cause = errorMessage(error);
         env.log.info('cannot reach the leader', {
           id: this.options.leaderId,
           attempt,
@@ -138,6 +142,12 @@ export class LearnerTerm implements PeerTerm {
       }
       const delayMs = exponentialBackoffMs(FIRST_RETRY_MS, MAX_RETRY_MS, attempt - 1);
       await new Promise<void>((resolve) => env.timers.after(delayMs, resolve));
+    }
+    if (!this.isStopped) {
+      env.log.warn(
+        `cannot connect to the leader's quorum port ${addresses.map(addressOf).join('|')}: ${cause}. If this repeats, check ` +
+          `that no firewall blocks that port, and that all servers have the same server.${this.options.leaderId} line`,
+      );
     }
     return undefined;
   }

@@ -46,6 +46,18 @@ describe('a member without a quorum', () => {
     });
   });
 
+  it("names the leader's quorum port if only its election port is reachable", async () => {
+    const zk = new ZkEnsemble();
+    await zk.sim.run(async () => {
+      await zk.start(2);
+      zk.line = (id) => `zk${id}:2999:3888`;
+      await zk.start(1);
+      await zk.sim.advance(20_000);
+      const logged = zk.sim.logLines.filter(({ level }) => level === 'warn').map(({ text }) => text);
+      assert.match(logged.join('\n'), /quorum port zk2:2999.*ECONNREFUSED.*firewall/);
+    });
+  });
+
   it('names the remedies if its own name does not resolve', () => {
     const { message } = new ElectionPortError(
       { host: 'zk1', port: 3888 },
