@@ -1,0 +1,104 @@
+import { namesOf } from '../table.ts';
+import type { Place, Reader } from './libraries.ts';
+import {
+  BOOTSTRAP,
+  BROKERS,
+  COORDINATOR,
+  LEADER,
+  OFFSETS,
+  ORDERS,
+  REFUNDS,
+  REPLICAS,
+  type Site,
+} from './site.ts';
+
+export interface Event {
+  readonly only?: 'producer' | 'consumer';
+  /** The partition of the next message. Default: the one that the client already uses. */
+  readonly place?: Place;
+  readonly maxWaitMs?: number;
+  /** Whether the application shuts down during the event, with a message in progress. */
+  readonly shutsDown?: true;
+  /** What happens to the cluster. */
+  happen?(site: Site): unknown;
+  /** What a consumer does before the next message is written. */
+  before?(reader: Reader): void;
+  /** What it does afterwards. This counts as waiting time. */
+  after?(reader: Reader): unknown;
+}
+
+const addedTopic: Event = {
+  place: REFUNDS,
+  after: (reader) => reader.subscribe([ORDERS.topic, REFUNDS.topic]),
+};
+
+const EVENTS = {
+  none: {},
+  start: {},
+  'second member': { only: 'consumer' },
+  'added topic': addedTopic,
+  'added partition': {
+    place: { ...ORDERS, partition: 2 },
+    // Metadata expires after five minutes.
+    maxWaitMs: 320_000,
+    happen: (site) =>
+      site.administer((admin) =>
+        admin.createPartitions([{ topic: ORDERS.topic, totalCount: 3, assignments: [REPLICAS] }]),
+      ),
+  },
+  seek: { only: 'consumer', after: (reader) => reader.rewind(ORDERS) },
+  resume: {
+    only: 'consumer',
+    before: (reader) => reader.pause(ORDERS.topic),
+    happen: ({ sim }) => sim.advance(7000),
+    after: (reader) => reader.resume(ORDERS.topic),
+  },
+  'moved leader': { happen: (site) => site.moveLeader(ORDERS, [COORDINATOR, LEADER]) },
+  'moved coordinator': {
+    only: 'consumer',
+    happen: (site) => site.moveLeader(OFFSETS, [BOOTSTRAP, COORDINATOR]),
+  },
+  'rolling restart': {
+    async happen({ cluster, sim }) {
+      for (const id of BROKERS) {
+        await sim.advance(3000);
+        await cluster.stop(id);
+        await sim.advance(1000);
+        await cluster.startBroker(id);
+      }
+    },
+  },
+  'frozen bootstrap broker and added topic': { ...addedTopic, happen: (site) => site.freeze(BOOTSTRAP) },
+  'frozen leader': { happen: (site) => site.freeze(LEADER) },
+  'frozen coordinator': { only: 'consumer', happen: (site) => site.freeze(COORDINATOR) },
+  'dead bootstrap broker and added topic': {
+    ...addedTopic,
+    happen: ({ cluster }) => cluster.kill(BOOTSTRAP),
+  },
+  'dead leader': { happen: ({ cluster }) => cluster.kill(LEADER) },
+  'dead coordinator': { only: 'consumer', happen: ({ cluster }) => cluster.kill(COORDINATOR) },
+  'recreated topic': {
+    async happen(site) {
+      await site.administer((admin) => admin.deleteTopics([ORDERS.topic]));
+      await site.sim.advance(1000);
+      await site.cluster.createTopic(ORDERS.topic, [REPLICAS, REPLICAS]);
+    },
+  },
+  'outage of 20 s': { happen: (site) => site.outage(20_000) },
+  'shutdown in an outage': { shutsDown: true, happen: (site) => site.killAll() },
+  'shutdown with a dead leader': { shutsDown: true, happen: ({ cluster }) => cluster.kill(LEADER) },
+  'shutdown with a frozen leader': { shutsDown: true, happen: (site) => site.freeze(LEADER) },
+} satisfies Record<string, Event>;
+
+export const conditions = {
+  api: ['facade', 'native'],
+  client: ['producer', 'consumer'],
+  topic: ['quiet', 'busy'],
+  event: namesOf(EVENTS),
+} as const;
+
+export type ClientsCell = { readonly [Name in keyof typeof conditions]: (typeof conditions)[Name][number] };
+
+export function eventOf(cell: ClientsCell): Event {
+  return EVENTS[cell.event];
+}

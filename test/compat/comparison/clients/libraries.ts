@@ -1,0 +1,124 @@
+import kafkajs from 'kafkajs';
+import type { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
+import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import type { CompatKafka } from '../../../../src/clients/kafkajs/kafka.ts';
+import type { Env } from '../../../../src/env/env.ts';
+import { importFrom, type Side } from '../table.ts';
+import { socketFactoryOf } from './simulated-kafkajs.ts';
+
+export const PEER = 'kafkajs';
+export const CLIENT_ID = 'application';
+const BROKERS = ['broker-1:9092'];
+const GROUP_ID = 'billing';
+
+export interface Place {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+export interface Writer {
+  /** Resolves to whether a broker has acknowledged the message. */
+  send(to: Place): Promise<boolean>;
+  close(): Promise<void>;
+}
+
+export interface Reader {
+  /** Starts to consume, or changes the subscription. */
+  subscribe(topics: string[]): Promise<void>;
+  rewind(place: Place): void;
+  pause(topic: string): void;
+  resume(topic: string): void;
+  close(): Promise<void>;
+}
+
+/** Creates clients with default settings, except that a new group reads from the beginning. */
+export interface Library {
+  writer(env: Env): Promise<Writer>;
+  reader(env: Env, handle: (key: string) => Promise<void>): Reader;
+}
+
+export async function libraryOf(side: Side, api: 'facade' | 'native'): Promise<Library> {
+  const config = { brokers: BROKERS, clientId: CLIENT_ID, logLevel: 0 } as const;
+  if (side.name === PEER) {
+    return kafkaJSLibrary(
+      (env) =>
+        new kafkajs.Kafka({ ...config, socketFactory: socketFactoryOf(env) }) as unknown as CompatKafka,
+    );
+  }
+  if (api === 'native') return nativeLibrary(side);
+  const facade = await importFrom<{ CompatKafka: typeof CompatKafka }>(side, 'src/clients/kafkajs/kafka.js');
+  return kafkaJSLibrary((env) => new facade.CompatKafka(env, config));
+}
+
+function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
+  return {
+    async writer(env) {
+      const producer = kafkaOn(env).producer();
+      await producer.connect();
+      return {
+        send: ({ topic, partition }) =>
+          producer.send({ topic, messages: [{ partition, value: 'x' }] }).then(
+            // kafkajs drops a message for a partition that it does not know.
+            (reports) => reports.length > 0,
+            () => false,
+          ),
+        close: () => producer.disconnect(),
+      };
+    },
+    reader(env, handle) {
+      const consumer = kafkaOn(env).consumer({ groupId: GROUP_ID });
+      let isRunning = false;
+      return {
+        async subscribe(topics) {
+          await (isRunning ? consumer.stop() : consumer.connect());
+          isRunning = true;
+          await consumer.subscribe({ topics, fromBeginning: true });
+          await consumer.run({ eachMessage: ({ message }) => handle(String(message.key)) });
+        },
+        rewind: (place) => consumer.seek({ ...place, offset: '0' }),
+        pause: (topic) => consumer.pause([{ topic }]),
+        resume: (topic) => consumer.resume([{ topic }]),
+        close: () => consumer.disconnect(),
+      };
+    },
+  };
+}
+
+async function nativeLibrary(side: Side): Promise<Library> {
+  type Clients = { Producer: typeof Producer; Consumer: typeof Consumer };
+  const clients = await importFrom<Clients>(side, 'src/clients/kafka/index.js');
+  const options = { bootstrapServers: BROKERS, clientId: CLIENT_ID };
+  return {
+    async writer(env) {
+      const producer = new clients.Producer(env, options);
+      return {
+        send: (to) =>
+          producer.send({ ...to, value: 'x' }).then(
+            () => true,
+            () => false,
+          ),
+        close: () => producer.close(),
+      };
+    },
+    reader(env, handle) {
+      const consumer = new clients.Consumer(env, {
+        ...options,
+        groupId: GROUP_ID,
+        autoOffsetReset: 'earliest',
+      });
+      let isRunning = false;
+      return {
+        async subscribe(topics) {
+          consumer.subscribe(topics);
+          // A run that fails is observed as a message that never arrives.
+          if (!isRunning) void Promise.allSettled([consumer.run(({ key }) => handle(String(key)))]);
+          isRunning = true;
+        },
+        rewind: (place) => consumer.seek(place, 0),
+        pause: () => consumer.pause(),
+        resume: () => consumer.resume(),
+        close: () => consumer.close(),
+      };
+    },
+  };
+}

@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { settle } from '../../../support/settle.ts';
+import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
+import type { Side } from '../table.ts';
+import { type ClientsCell, eventOf } from './conditions.ts';
+import { CLIENT_ID, type Library, libraryOf, PEER, type Place } from './libraries.ts';
+import { replaceGlobals } from './simulated-kafkajs.ts';
+import { ORDERS, Site } from './site.ts';
+
+export type Observed = {
+  readonly nextMessageMs: number;
+  readonly nextAcknowledgementMs: number;
+  readonly shutdownMs: number;
+  /** Whether a send that was pending at the shutdown has not been acknowledged. */
+  readonly abandonsMessage: boolean;
+  /** After the event. Only builds report it. */
+  readonly idleRequestsPerSecond: number;
+};
+
+const BUSY_INTERVAL_MS = 400;
+/** Ends between two heartbeats, and early in a fetch of 5 s. */
+const WARM_UP_MS = 6300;
+const IDLE_MS = 10_000;
+const HANDLER_MS = 10;
+const RESEND_PAUSE_MS = 100;
+
+export async function observe(cell: ClientsCell, side: Side, seed: number): Promise<Partial<Observed>> {
+  const stopIgnoring = ignoreKilledProcesses();
+  const library = await libraryOf(side, cell.api);
+  const site = new Site(seed);
+  const { env } = site.sim.host(CLIENT_ID);
+  const restore = side.name === PEER ? replaceGlobals(env) : undefined;
+  const observed = await site.cluster
+    .run(0, async () => {
+      await site.start();
+      return (cell.client === 'producer' ? observeProducer : observeConsumer)(site, cell, library);
+    })
+    .finally(restore);
+  await settle();
+  stopIgnoring();
+  const { idleRequestsPerSecond: _, ...ofPeer } = observed;
+  return side.name === PEER ? ofPeer : observed;
+}
+
+/** On a busy topic, repeats `write` with one call at a time. Returns a function that stops it. */
+function startTraffic({ sim }: Site, cell: ClientsCell, write: () => Promise<unknown>): () => void {
+  let isBusy = cell.topic === 'busy';
+  const next = (): void => {
+    if (isBusy) void write().then(() => sim.schedule(BUSY_INTERVAL_MS, 'traffic', next));
+  };
+  next();
+  return () => {
+    isBusy = false;
+  };
+}
+
+async function observeIdle(site: Site, cell: ClientsCell): Promise<Partial<Observed>> {
+  await site.sim.advance(1000);
+  if (cell.topic === 'busy') return {};
+  const before = site.requests;
+  await site.sim.advance(IDLE_MS);
+  return { idleRequestsPerSecond: ((site.requests - before) * 1000) / IDLE_MS };
+}
+
+async function observeProducer(site: Site, cell: ClientsCell, library: Library): Promise<Partial<Observed>> {
+  const { sim } = site;
+  const event = eventOf(cell);
+  const startMs = sim.nowMs;
+  const writer = await library.writer(sim.host(CLIENT_ID).env);
+  assert.ok(await writer.send(ORDERS), 'the first send fails');
+  const firstMs = Math.round(sim.nowMs - startMs);
+  const stopTraffic = startTraffic(site, cell, () => writer.send(ORDERS));
+  await sim.advance(WARM_UP_MS);
+  await event.happen?.(site);
+  let isAcknowledged = false;
+  const send = async (): Promise<void> => {
+    isAcknowledged = await writer.send(event.place ?? ORDERS);
+    if (!isAcknowledged && !event.shutsDown) sim.schedule(RESEND_PAUSE_MS, 'another send', send);
+  };
+  void send();
+  if (event.shutsDown) {
+    stopTraffic();
+    await sim.advance(100);
+    return { shutdownMs: await site.timeOf(writer.close()), abandonsMessage: !isAcknowledged };
+  }
+  const nextMs = await site.timeUntil(() => isAcknowledged, event.maxWaitMs);
+  const idle = await observeIdle(site, cell);
+  stopTraffic();
+  const shutdownMs = await site.timeOf(writer.close());
+  return { nextAcknowledgementMs: cell.event === 'start' ? firstMs : nextMs, ...idle, shutdownMs };
+}
+
+async function observeConsumer(site: Site, cell: ClientsCell, library: Library): Promise<Partial<Observed>> {
+  const { sim } = site;
+  const { env } = sim.host(CLIENT_ID);
+  const event = eventOf(cell);
+  const handled = new Set<string>();
+  const reader = library.reader(env, (key) => {
+    handled.add(key);
+    return sim.advance(HANDLER_MS);
+  });
+  for (const key of ['first', 'second', 'third']) await site.write(ORDERS, key);
+  const stopTraffic = startTraffic(site, cell, () => site.write(ORDERS, 'traffic'));
+  void reader.subscribe([ORDERS.topic]);
+  const firstMs = await site.timeUntil(() => handled.has('first'));
+  assert.ok(handled.delete('first'), 'the first message does not arrive');
+  await sim.advance(WARM_UP_MS);
+  if (event.shutsDown) {
+    stopTraffic();
+    void site.write(ORDERS, 'last');
+    await site.timeUntil(() => handled.has('last'));
+    await sim.advance(HANDLER_MS / 2);
+    await event.happen?.(site);
+    return { shutdownMs: await site.timeOf(reader.close()) };
+  }
+  const timeToNext = async (): Promise<number> => {
+    if (cell.event === 'start') return firstMs;
+    if (cell.event === 'second member') return timeToJoin(site, library);
+    event.before?.(reader);
+    await event.happen?.(site);
+    const key = cell.event === 'seek' ? 'first' : 'next';
+    if (key === 'next') await site.write(event.place ?? ORDERS, key);
+    // A call that fails is observed as a message that never arrives.
+    void Promise.allSettled([event.after?.(reader)]);
+    return site.timeUntil(() => handled.has(key), event.maxWaitMs);
+  };
+  const nextMessageMs = await timeToNext();
+  const idle = await observeIdle(site, cell);
+  const shutdownMs = await site.timeOf(reader.close());
+  stopTraffic();
+  return { nextMessageMs, ...idle, shutdownMs };
+}
+
+/** The time until a new member handles a message that is written as soon as the group has rebalanced. */
+async function timeToJoin(site: Site, library: Library): Promise<number> {
+  let hasHandled = false;
+  const reader = library.reader(site.sim.host(CLIENT_ID).env, async () => {
+    hasHandled = true;
+  });
+  const { syncs } = site;
+  void reader.subscribe([ORDERS.topic]);
+  const rebalanceMs = await site.timeUntil(() => site.syncs >= syncs + 2);
+  const places: Place[] = [ORDERS, { ...ORDERS, partition: 1 }];
+  for (const place of places) await site.write(place, 'next');
+  return rebalanceMs + (await site.timeUntil(() => hasHandled));
+}

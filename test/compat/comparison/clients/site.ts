@@ -1,0 +1,113 @@
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
+import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { SyncGroupRequest } from '../../../../src/wire/kafka/messages/14-sync-group.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { keyedBatch } from '../../../support/kafka/compaction.ts';
+import { Produce } from '../../../support/kafka/pairs.ts';
+import { CLIENT_ID, type Place } from './libraries.ts';
+
+export const BOOTSTRAP = 1;
+export const LEADER = 2;
+/** Also the controller, and the follower of the topics. */
+export const COORDINATOR = 3;
+export const BROKERS = [COORDINATOR, LEADER, BOOTSTRAP];
+export const REPLICAS = [LEADER, COORDINATOR];
+export const ORDERS: Place = { topic: 'orders', partition: 0 };
+export const REFUNDS: Place = { topic: 'refunds', partition: 0 };
+export const OFFSETS: Place = { topic: '__consumer_offsets', partition: 0 };
+/** A longer wait is reported as this long. */
+const MAX_WAIT_MS = 60_000;
+
+const SETTINGS = {
+  'auto.create.topics.enable': 'false',
+  'group.initial.rebalance.delay.ms': '0',
+  'log.cleaner.enable': 'false',
+  'offsets.topic.num.partitions': '1',
+};
+
+/** Three brokers, each with one role for the application. All sides use the working tree's. */
+export class Site {
+  readonly cluster: ClusterSimulation;
+  readonly sim: Simulation;
+  /** The number of requests that brokers have received from the application. */
+  requests = 0;
+  /** The number of SyncGroup requests among them. */
+  syncs = 0;
+
+  constructor(seed: number) {
+    this.cluster = new ClusterSimulation(seed, SETTINGS);
+    this.sim = this.cluster.sim;
+    this.cluster.interceptors.push((_request, { apiKey, clientId }, next) => {
+      if (clientId === CLIENT_ID) this.requests += 1;
+      if (apiKey === SyncGroupRequest.key) this.syncs += 1;
+      return next();
+    });
+  }
+
+  async start(): Promise<void> {
+    for (const id of BROKERS) await this.cluster.startBroker(id);
+    await this.sim.advance(500);
+    await this.cluster.createTopic(OFFSETS.topic, [[COORDINATOR, BOOTSTRAP]]);
+    await this.cluster.createTopic(ORDERS.topic, [REPLICAS, REPLICAS]);
+    await this.cluster.createTopic(REFUNDS.topic, [REPLICAS]);
+  }
+
+  freeze(id: number): void {
+    this.cluster.host(id).suspend();
+    this.cluster.brokers.delete(id);
+  }
+
+  killAll(): void {
+    for (const id of BROKERS) this.cluster.kill(id);
+  }
+
+  async outage(ms: number): Promise<void> {
+    this.killAll();
+    await this.sim.advance(ms);
+    await Promise.all(BROKERS.map((id) => this.cluster.startBroker(id)));
+  }
+
+  async administer(work: (admin: Admin) => Promise<unknown>): Promise<void> {
+    const admin = new Admin(this.sim.host('operator').env, { bootstrapServers: 'broker-1:9092' });
+    await work(admin).finally(() => admin.close());
+  }
+
+  moveLeader(place: Place, replicas: number[]): Promise<void> {
+    return this.administer(async (admin) => {
+      await admin.alterPartitionReassignments([{ ...place, replicas }]);
+      await admin.electLeaders('PREFERRED', { partitions: [place] });
+    });
+  }
+
+  /** Writes a record as soon as the partition has a leader, without any of the clients that are compared. */
+  async write({ topic, partition }: Place, key: string): Promise<void> {
+    const { cluster, sim } = this;
+    const records = keyedBatch({ records: [[key, 'x']], timestamp: Math.floor(sim.epochMs + sim.nowMs) });
+    const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }];
+    const isWritten = async (): Promise<boolean> => {
+      if (cluster.brokers.size === 0) return false;
+      const leader = (await cluster.partitions(topic))[partition]?.leader ?? -1;
+      if (!cluster.brokers.has(leader)) return false;
+      const { responses } = await cluster.ask(leader, Produce, 9, { acks: -1, timeoutMs: 30_000, topicData });
+      return responses[0]?.partitionResponses[0]?.errorCode === ErrorCode.NONE;
+    };
+    await cluster.until(`${topic} accepts a record`, isWritten, 5 * MAX_WAIT_MS);
+  }
+
+  /** The time until a condition holds. */
+  async timeUntil(isDone: () => boolean, maxMs = MAX_WAIT_MS): Promise<number> {
+    const startMs = this.sim.nowMs;
+    await this.sim.runUntil(() => isDone() || this.sim.nowMs - startMs >= maxMs);
+    return Math.min(maxMs, Math.round(this.sim.nowMs - startMs));
+  }
+
+  /** The time until a promise resolves or rejects. */
+  timeOf(promise: Promise<unknown>): Promise<number> {
+    let isSettled = false;
+    void Promise.allSettled([promise]).then(() => {
+      isSettled = true;
+    });
+    return this.timeUntil(() => isSettled);
+  }
+}

@@ -1,0 +1,35 @@
+import { createRequire } from 'node:module';
+import { defineTable, lessIsBetter, slowerByMoreThan } from '../table.ts';
+import { type ClientsCell, conditions, eventOf } from './conditions.ts';
+import { PEER } from './libraries.ts';
+import { type Observed, observe } from './observe.ts';
+
+const { version } = createRequire(import.meta.url)('kafkajs/package.json') as { version: string };
+
+export const clientsTable = defineTable<ClientsCell, Observed>({
+  name: 'clients',
+  shows: 'how long producers and consumers with default settings wait after an event',
+  conditions,
+  sampleSize: 16,
+  peers: [PEER],
+  cachedPeers: { [PEER]: version },
+  isPossible(cell) {
+    const { only = cell.client, maxWaitMs } = eventOf(cell);
+    // Minutes of traffic would take too long to simulate.
+    return only === cell.client && (maxWaitMs === undefined || cell.topic === 'quiet');
+  },
+  measures: {
+    nextMessageMs: slowerByMoreThan(1000),
+    nextAcknowledgementMs: slowerByMoreThan(1000),
+    shutdownMs: slowerByMoreThan(1000),
+    abandonsMessage: lessIsBetter,
+    // A periodic request can fall on either side of the end of the measurement.
+    idleRequestsPerSecond: (value, other) => value > other + 0.25,
+  },
+  observe: (cell, side, seed) => observe(cell, side, seed) as Promise<Observed>,
+  tradeOff(_cell, measure, { theirs, side }) {
+    if (side === PEER && measure === 'shutdownMs' && theirs.abandonsMessage)
+      return 'kafkajs abandons the pending message';
+    return undefined;
+  },
+});
