@@ -151,7 +151,8 @@ function followersOf({ name, syncedFollowers, followers }: ServerStatus): Findin
 
 const RESYNCHRONIZE =
   "back up every server's data and compare the znodes. If the leader's are correct, stop each server that differs, " +
-  'move its version-2 directories aside and start it again, one server at a time';
+  'move its version-2 directories aside and start it again, one server at a time. Otherwise restore all servers from ' +
+  'the correct one: see docs/operations/zookeeper-data.md';
 
 /** Servers at one zxid must have the same znodes. This check needs only `srvr`, which is allowed by default. */
 function differentNodeCounts(serving: readonly ServerStatus[]): Finding[] {

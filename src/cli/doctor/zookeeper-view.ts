@@ -21,7 +21,9 @@ export async function compareWithZooKeeper(
   const findings: Finding[] = [];
   const clusterId = await json(client, '/cluster/id', 'id');
   if (clusterId === undefined) {
-    const remedy = 'append the chroot from zookeeper.connect to the server list, such as host:2181/kafka';
+    const remedy =
+      'append the chroot from zookeeper.connect to the server list, such as host:2181/kafka. If the path is correct, ' +
+      'ZooKeeper has lost its data: back up every ZooKeeper server, and see docs/operations/zookeeper-data.md before you restart a broker';
     const message = 'there is no Kafka cluster at this ZooKeeper path (/cluster/id is missing)';
     return [{ check: 'brokers', verdict: 'problem', message, remedy }];
   }
@@ -106,12 +108,13 @@ export async function compareOwnClock(
   if (established !== undefined)
     return checkClockSkew('this machine', 'ZooKeeper', connectedAtMs - established);
   if (!probe) {
+    const step =
+      cons === undefined ? 'specify a single server in --zookeeper' : 'allow cons in 4lw.commands.whitelist';
     return {
       check: 'clocks',
       verdict: 'unknown',
       message: "this machine's clock cannot be compared with ZooKeeper's",
-      remedy:
-        'allow cons in 4lw.commands.whitelist, or specify --probe-clock, which creates an ephemeral node for a moment',
+      remedy: `${step}, or specify --probe-clock, which creates an ephemeral node for a moment`,
     };
   }
   const beforeMs = clock.nowMs();

@@ -148,7 +148,7 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
     const [first] = servers;
     const cons =
       servers.length === 1 && first !== undefined
-        ? await fourLetterWord(env, first.host, first.port, 'cons', security)
+        ? ((await fourLetterWord(env, first.host, first.port, 'cons', security)) ?? '')
         : undefined;
     const probe = flags.probeClock === true;
     findings.push(await compareOwnClock(client, env.clock, { connectedAtMs, cons, probe }));
