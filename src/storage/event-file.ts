@@ -17,6 +17,8 @@ const CLOSE_TIMEOUT_MS = 1000;
 const RESERVED_BYTES = 16 * MIB;
 /** A rewrite fills at most this part of the limit, so that the next one is not due at once. */
 const REWRITTEN_FRACTION = 0.75;
+/** The owner of the file until a ZooKeeper server joins an ensemble and gets an id. */
+const STANDALONE_ZOOKEEPER = 'zookeeper 0';
 
 type FileEnv = Pick<Env, 'disk' | 'timers' | 'log'>;
 type Append = NonNullable<Disk['appendAsync']>;
@@ -143,10 +145,14 @@ export class EventFile {
     const bytes = Buffer.alloc(Math.min(stat.size, this.#maxBytes));
     const file = await openAsync(disk, path, 'read');
     const length = await file.readAsync(bytes, 0).finally(() => file.close());
-    const stored = await this.#inSlices(decodeFile(bytes.subarray(0, length), this.#owner));
-    if (stored === null)
+    const decode = (owner: string) => this.#inSlices(decodeFile(bytes.subarray(0, length), owner));
+    const stored = await decode(this.#owner);
+    if (stored !== null) return stored;
+    if ((await decode(STANDALONE_ZOOKEEPER)) !== null)
+      log.info('starting a new event history, because this server is no longer standalone', { path });
+    else
       log.warn('replacing an event file that is damaged, or of another server, cluster or format', { path });
-    return stored;
+    return null;
   }
 
   /** Returns false if the file is full, missing or not this server's. */

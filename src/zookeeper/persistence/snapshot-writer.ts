@@ -24,6 +24,7 @@ import {
   SnapshotSession,
   ZxidDigest,
 } from '../../wire/zookeeper/snapshot.ts';
+import { counterOf } from '../../wire/zookeeper/zxid.ts';
 import type { LeafSink } from '../tree/packed/data-node.ts';
 import { adler32 } from './adler32.ts';
 import { replacementName, type SnapshotCompression, snapshotName, unfinishedName } from './file-names.ts';
@@ -186,6 +187,7 @@ class SnapshotWriter {
   private readonly unfinishedPath: string;
   private readonly source: SnapshotSource;
   private readonly zxid: number;
+  private readonly digestAtStart: bigint;
   private readonly compressor: Compressor;
   private readonly head: TreeHead;
   private checksum = 1;
@@ -207,6 +209,7 @@ class SnapshotWriter {
     this.unfinishedPath = `${options.directory}/${unfinishedName(name)}`;
     this.source = source;
     this.zxid = zxid;
+    this.digestAtStart = source.digest;
     this.compressor = compressor(options.compression);
   }
 
@@ -253,7 +256,10 @@ class SnapshotWriter {
       await this.nextTurn();
     }
     // Capture these values together: no later change can get into this file.
-    const { lastProcessedZxid: end, digest, hasDigest } = source;
+    const { lastProcessedZxid, digest, hasDigest } = source;
+    // The first zxid of an epoch is not a transaction, so a replay would never reach it.
+    const isOnlyNewEpoch = counterOf(lastProcessedZxid) === 0 && hasDigest && digest === this.digestAtStart;
+    const end = isOnlyNewEpoch ? this.zxid : lastProcessedZxid;
     const { nodes, last } = step.value;
     ustring.write(last, END_OF_NODES);
     await this.seal(file, last);

@@ -5,7 +5,7 @@ import { errorMessage } from '../../base/error-message.ts';
 import { hex } from '../../base/hex.ts';
 import type { DiskLock } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { removeAsync, statAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
+import { removeAsync, renameAsync, statAsync, syncDirectoryAsync } from '../../env/off-thread.ts';
 import { lostBackslashes } from '../../storage/properties.ts';
 import { releaseLock } from '../../storage/release-lock.ts';
 import { counterOf } from '../../wire/zookeeper/zxid.ts';
@@ -91,6 +91,7 @@ export class Store {
   private readonly setAside: SetAside;
   /** The snapshot that the next startup would load. */
   private snapshotPath: string | undefined;
+  private readonly truncatedLogs = new Set<string>();
   private snapshotInProgress = false;
   /** Serializes operations that remove files. */
   private readonly removals = new Sequence();
@@ -145,6 +146,7 @@ export class Store {
   }
 
   private newLog(lastZxid: number): TxnLog {
+    this.truncatedLogs.clear();
     const { logDirectory: directory, options } = this;
     const sizeLimitBytes = options.txnLogSizeLimitBytes;
     return new TxnLog(this.env, { ...options, directory, sizeLimitBytes }, lastZxid);
@@ -397,24 +399,43 @@ export class Store {
   }
 
   /**
-   * Returns the open log or the newest snapshot if another program has deleted it. If its directory is gone too, the store
-   * is {@link lost}. Only names are compared, because shared folders have no stable inode numbers or link counts.
+   * Returns the open log or the newest snapshot if another program has deleted it, or truncated the log. If its directory
+   * is gone too, the store is {@link lost}. Only names and sizes are compared, because
+   * shared folders have no stable inode numbers or link counts.
    */
-  async findDeletedFile(): Promise<string | undefined> {
+  async findLostFile(): Promise<{ path: string; cause: 'deleted' | 'truncated' } | undefined> {
     const { disk } = this.env;
     const needed = () => [this.openLog?.openPath, this.snapshotPath];
     for (const path of needed()) {
       if (path === undefined) continue;
       const directory = this.absoluteDirectories.get(dirname(path)) ?? dirname(path);
-      const exists = (await statAsync(disk, `${directory}/${basename(path)}`)) !== undefined;
-      if (exists || !needed().includes(path)) continue;
-      if ((await statAsync(disk, directory)) !== undefined) return path;
+      const minBytes = path === this.openLog?.openPath ? this.openLog.flushedBytes : 0;
+      const stat = await statAsync(disk, `${directory}/${basename(path)}`);
+      if (!needed().includes(path)) continue;
+      if (stat !== undefined) {
+        if (stat.size >= minBytes) continue;
+        this.truncatedLogs.add(path);
+        return { path, cause: 'truncated' };
+      }
+      if ((await statAsync(disk, directory)) !== undefined) return { path, cause: 'deleted' };
       this.lose(
         `${dirname(path)} was deleted while the server was running, so new transactions would be lost. Restore it from a ` +
           'backup, or restart an ensemble member with only its myid file. Stop a server before you delete its files',
       );
     }
     return undefined;
+  }
+
+  /** Call once a snapshot has their transactions. The next startup would refuse these logs as damaged. */
+  async renameTruncatedLogs(): Promise<void> {
+    const { disk } = this.env;
+    for (const path of this.truncatedLogs) {
+      const exists = (await statAsync(disk, path)) !== undefined;
+      this.checkHeld();
+      if (exists) await renameAsync(disk, path, `${this.logDirectory}/truncated.${basename(path)}`);
+      await syncDirectoryAsync(disk, this.logDirectory);
+      this.truncatedLogs.delete(path);
+    }
   }
 
   private removeHeld(path: string): Promise<void> {

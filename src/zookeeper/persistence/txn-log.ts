@@ -51,6 +51,8 @@ interface OpenLog {
   position: number;
   /** Preallocated file size. */
   fileBytes: number;
+  /** File size after the last completed write. */
+  flushedBytes: number;
   /** Offset up to which disk blocks are allocated. */
   blockBytes: number;
   waiting: Buffer[];
@@ -109,6 +111,11 @@ export class TxnLog {
     return this.current?.file === undefined ? undefined : this.current.path;
   }
 
+  /** The minimum size of the file at {@link openPath}, even during a write. */
+  get flushedBytes(): number {
+    return this.current?.flushedBytes ?? 0;
+  }
+
   /** Bytes of the current log file, as allocated. */
   get fileBytes(): number {
     return this.current === undefined ? 0 : this.current.fileBytes;
@@ -129,6 +136,7 @@ export class TxnLog {
       file: undefined,
       position: 0,
       fileBytes: 0,
+      flushedBytes: 0,
       blockBytes: 0,
       waiting: [],
       waitingBytes: 0,
@@ -214,6 +222,7 @@ export class TxnLog {
           const file = log.file ?? (await this.createFile(log));
           const writes = this.takeWrites(log);
           await (this.writeDurably(file, writes) ?? this.writeAndSync(file, writes));
+          log.flushedBytes = log.fileBytes;
           if (this.options.forceSync) this.synced(file);
         }
         this.closeRolled();

@@ -27,8 +27,8 @@ it('a relative dataDir does not count as deleted after the working directory cha
   });
   await store.recover(new DataTree({ random: env.random }));
   process.chdir('data');
-  assert.equal(await store.findDeletedFile(), undefined);
+  assert.equal(await store.findLostFile(), undefined);
   assert.doesNotThrow(() => store.checkHeld());
   rmSync('version-2/snapshot.0');
-  assert.equal(await store.findDeletedFile(), 'data/version-2/snapshot.0');
+  assert.equal((await store.findLostFile())?.path, 'data/version-2/snapshot.0');
 });

@@ -50,6 +50,27 @@ describe('a standalone server', () => {
       assert.equal(countLogged(zk, `${path} was deleted`), 1);
     });
 
+  for (const path of firstFiles)
+    scenario(`loses nothing if ${path} is deleted just before a shutdown`, async (zk) => {
+      zk.host(1).env.disk.remove(path);
+      await zk.server(1).close();
+      await restart(zk);
+      assert.ok(zk.tree(1).get('/early'));
+      assert.equal(countLogged(zk, `${path} was deleted`), 1);
+    });
+
+  for (const later of [[], ['/late']])
+    scenario(`loses nothing if its open log is truncated before ${later.length} more writes`, async (zk) => {
+      const file = zk.host(1).env.disk.open('/logs/version-2/log.1', 'write');
+      file.truncate(0);
+      file.close();
+      for (const path of later) await write(await zk.client(1), path);
+      await zk.sim.advance(6000);
+      await restart(zk);
+      for (const path of ['/early', ...later]) assert.ok(zk.tree(1).get(path));
+      assert.equal(countLogged(zk, 'log.1 was truncated'), 1);
+    });
+
   scenario('starts only one new log while a deleted snapshot cannot be replaced', async (zk) => {
     const client = await zk.client(1);
     const { disk } = zk.host(1).env;

@@ -18,7 +18,7 @@ class Server {
   tearsWrites = false;
 
   /** Kills the process, and starts another. */
-  async restart(id = 1, clusterId = 'a') {
+  async restart(id = 1, clusterId: string | null = 'a') {
     this.host.kill();
     await this.sim.advance(10);
     const env = this.host.restart();
@@ -32,7 +32,12 @@ class Server {
     this.history = new EventHistory({ kind: 'zookeeper', id }, env.clock);
     this.history.record({ type: 'server-started', cause: 'startup' });
     const checkHeld = () => assert.ok(this.isHeld);
-    this.file = EventFile.create(env, { history: this.history, directory: '/data', clusterId, checkHeld });
+    this.file = EventFile.create(env, {
+      history: this.history,
+      directory: '/data',
+      ...(clusterId !== null && { clusterId }),
+      checkHeld,
+    });
     this.file?.start();
     await this.sim.advance(1000);
   }
@@ -185,6 +190,14 @@ scenario('of another server or cluster is replaced', async (server) => {
   assert.equal(server.groups(), 'b');
   await server.restart(2, 'other');
   assert.deepEqual([server.groups(), server.gaps(), server.warnings()], ['', 'start', 2]);
+});
+
+scenario('of a standalone server that joins an ensemble is replaced without a warning', async (server) => {
+  server.host.env.disk.remove(PATH);
+  await server.restart(0, null);
+  await server.restart(1, null);
+  assert.equal(server.warnings(), 0);
+  assert.match(server.content(), /zookeeper 1/);
 });
 
 scenario('is written again after it was deleted', async (server) => {

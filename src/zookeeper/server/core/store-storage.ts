@@ -87,29 +87,44 @@ export class StoreStorage implements ServerStorage {
   /** The tree still has everything that a deleted file had, so a new log and a snapshot repair the loss. */
   private async checkFiles(): Promise<void> {
     if (this.isCheckingFiles || this.snapshot !== undefined) return;
+    this.isCheckingFiles = true;
+    await this.noteLostFile();
+    this.isCheckingFiles = false;
+    if (this.deletionTimer !== undefined && this.deletedUpTo !== undefined) this.repair(this.deletedUpTo);
+  }
+
+  /** The last check, after the server has stopped. The tree must be valid. {@link close} waits for the snapshot. */
+  async checkFilesAtShutdown(): Promise<void> {
+    await this.quiesce();
+    await this.noteLostFile();
+    if (this.deletedUpTo === undefined) return;
+    // Transactions that are logged but not applied by now were never acknowledged.
+    this.deletedUpTo = this.options.tree.lastProcessedZxid;
+    this.repair(this.deletedUpTo);
+  }
+
+  private async noteLostFile(): Promise<void> {
     const { env, store } = this.options;
     const { deletionTimer } = this;
-    this.isCheckingFiles = true;
-    const path = await store.findDeletedFile().catch((error: unknown) => {
+    const lost = await store.findLostFile().catch((error: unknown) => {
       // If the disk has failed, the next write reports it.
       if (!this.hasWarnedOfCheck)
         env.log.warn('cannot check that the data files exist', { error: String(error) });
       this.hasWarnedOfCheck = true;
       return undefined;
     });
-    this.isCheckingFiles = false;
-    if (deletionTimer !== this.deletionTimer) return;
+    if (lost === undefined || deletionTimer !== this.deletionTimer) return;
+    const { path, cause } = lost;
     const isBeingRepaired = this.deletedUpTo !== undefined && path === this.lastDeletedPath;
-    if (path !== undefined && !isBeingRepaired) {
+    if (!isBeingRepaired) {
       this.lastDeletedPath = path;
       env.log.warn(
-        `${path} was deleted while the server was running: saving the data in a new snapshot. Remove old files only with ` +
+        `${path} was ${cause} while the server was running: saving the data in a new snapshot. Remove old files only with ` +
           'autopurge.purgeInterval or zkCleanup.sh, and keep dataDir in a place that is not cleaned, unlike /tmp',
       );
       store.log.roll();
       this.deletedUpTo = store.log.lastZxid;
     }
-    if (this.deletedUpTo !== undefined) this.repair(this.deletedUpTo);
   }
 
   /** An earlier snapshot would leave a gap before the new log, so this waits until `zxid` has been applied. */
@@ -229,7 +244,10 @@ export class StoreStorage implements ServerStorage {
     try {
       const info = await store.takeSnapshot(tree, sessionTimeouts, { isAheadOfLog: true });
       this.metrics.snapshotMs.add(Math.round(env.clock.monotonicMs() - startedMs));
-      if (this.deletedUpTo !== undefined && info.zxid >= this.deletedUpTo) this.deletedUpTo = undefined;
+      if (this.deletedUpTo !== undefined && info.zxid >= this.deletedUpTo) {
+        await store.renameTruncatedLogs();
+        this.deletedUpTo = undefined;
+      }
       return info;
     } catch (error) {
       this.metrics.snapshotErrors++;

@@ -40,8 +40,10 @@ export class TreeSample {
   /** The persistent znodes nearest to the root. */
   private readonly stats = new Map<string, ReturnType<DataTree['statOf']>>();
   private readonly hasAllZnodes: boolean;
+  private readonly hadDigestMismatch: boolean;
 
-  constructor(tree: DataTree, committedZxid: number) {
+  constructor(tree: DataTree, committedZxid: number, hadDigestMismatch: boolean) {
+    this.hadDigestMismatch = hadDigestMismatch;
     this.lastZxid = tree.lastProcessedZxid;
     this.committedZxid = committedZxid;
     this.digest = tree.digest;
@@ -73,7 +75,7 @@ export class TreeSample {
   /** How to keep the sampled tree's files. Undefined if they hold nothing that `leaderTree` lacks. */
   copyKind(leaderTree: DataTree): CopyKind | undefined {
     if (this.lastZxid === 0 || (leaderTree.hasDigest && leaderTree.digest === this.digest)) return undefined;
-    if (leaderTree.lastProcessedZxid < this.committedZxid) return 'diverged';
+    if (this.hadDigestMismatch || leaderTree.lastProcessedZxid < this.committedZxid) return 'diverged';
     // The zxids of a standalone server come from no common leader, so they do not show that it is only behind.
     if (epochOf(this.lastZxid) === 0 && !this.isContainedIn(leaderTree)) return 'diverged';
     let inCommon = 0;

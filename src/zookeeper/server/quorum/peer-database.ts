@@ -21,8 +21,9 @@ import { estimateLastCommitted, TreeSample } from './divergence.ts';
 const LOG_SIZE_FACTOR = 0.33;
 
 const IN_ENSEMBLE =
-  'the data of this server differs from that of the server that created the transaction; if this persists, stop this ' +
-  'server, empty its data directory and start it again: it gets the data from the others';
+  'the data of this server differs from that of the server that created the transaction, and may be the only copy. ' +
+  "Back up every server's data and compare the znodes. If the leader's are correct, stop this server, move its version-2 " +
+  "directories aside and start it again. Otherwise restore all servers from this server's files: see docs/operations/zookeeper-data.md";
 
 export interface PeerDatabaseOptions {
   env: Env;
@@ -48,6 +49,8 @@ export class PeerDatabase implements History {
   private readonly digests: DigestCheck;
   private broken = false;
   private wantsTree = false;
+  /** The digest mismatches of trees that a leader's snapshot has since replaced. */
+  private earlierMismatches = 0;
   /** The last commit since the data was loaded or replaced. The files do not record which transactions were committed. */
   private seenCommitZxid: number | undefined;
 
@@ -186,7 +189,8 @@ export class PeerDatabase implements History {
   /** Replaces the tree and the files with the leader's tree. Resolves with the bytes that followed it. */
   async replace(zxid: number, chunks: AsyncIterable<Buffer>): Promise<Buffer> {
     await this.storage.quiesce();
-    const sample = new TreeSample(this.tree, this.lastCommitted());
+    const { digestMismatches } = this.storage.metrics;
+    const sample = new TreeSample(this.tree, this.lastCommitted(), digestMismatches > this.earlierMismatches);
     this.broken = true;
     this.committedLog.clear();
     const { maxBufferBytes, maxBufferExtraBytes } = this.options.config;
@@ -197,6 +201,7 @@ export class PeerDatabase implements History {
     this.writeConfigNode();
     await this.store.replaceBy(this.tree, this.sessionTimeouts, sample.copyKind(this.tree));
     this.storage.replaced();
+    this.earlierMismatches = digestMismatches;
     this.seenCommitZxid = undefined;
     this.broken = false;
     this.wantsTree = false;

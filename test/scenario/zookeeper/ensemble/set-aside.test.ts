@@ -44,7 +44,7 @@ function assertAllServe(zk: ZkEnsemble, paths: readonly string[]): void {
 }
 
 /** The steps of "Restore data that was set aside" in docs/operations/zookeeper-data.md, for the first copy of server 1. */
-async function restore(zk: ZkEnsemble, directories = [FILES]): Promise<void> {
+async function restore(zk: ZkEnsemble, directories = [FILES], subdirectory = '/diverged.1'): Promise<void> {
   for (const id of zk.ids) await zk.server(id).close();
   const source = zk.host(1).env.disk;
   for (const id of zk.ids) {
@@ -52,8 +52,8 @@ async function restore(zk: ZkEnsemble, directories = [FILES]): Promise<void> {
     for (const directory of directories) {
       disk.rename(directory, `${directory}.old`);
       disk.makeDirectory(directory);
-      const copy = `${directory}.old/diverged.1`;
-      for (const name of source.list(copy)) {
+      const copy = `${directory}.old${subdirectory}`;
+      for (const name of source.list(copy).filter((each) => /^(snapshot|log)\./.test(each))) {
         const file = disk.open(`${directory}/${name}`, 'create');
         file.write([source.readFile(`${copy}/${name}`)], 0);
         file.close();
@@ -83,6 +83,14 @@ describe('a standalone server that becomes a member', () => {
       zk.ids.flatMap((id) => copies(zk, id)),
       [],
     );
+  });
+
+  scenario('does not warn of an incomplete log after a restart without writes', async (zk) => {
+    await runStandalone(zk, 1, TEN);
+    await startInOrder(zk, [1, 2], 3);
+    await zk.server(1).close();
+    await zk.start(1);
+    assert.ok(!zk.sim.logLines.some(({ text }) => text.includes('the transaction log ends before')));
   });
 
   for (const logs of ['/data', '/logs']) {
@@ -149,6 +157,38 @@ describe('the survivor of two emptied members', () => {
         await restore(zk);
         assertAllServe(zk, TEN);
       });
+});
+
+describe('a survivor whose zxids two emptied members have reused', () => {
+  const paths = (prefix: string, length: number) =>
+    Array.from({ length }, (_, index) => `/${prefix}${index}`);
+
+  async function mixTrees(zk: ZkEnsemble): Promise<void> {
+    await zk.startAll();
+    await createAll(zk, await zk.serving(), TEN);
+    zk.kill(...zk.ids);
+    for (const id of [2, 3]) await zk.restartEmpty(id);
+    await createAll(zk, await zk.serving(2, 3), paths('new', 20));
+    await zk.restart(1);
+    await write(await zk.client(await zk.serving()), '/mixed');
+    await zk.sim.advance(1000);
+  }
+
+  scenario('advises a backup, and the ensemble can be restored from its files', async (zk) => {
+    await mixTrees(zk);
+    assert.ok(zk.sim.logLines.some(({ text }) => text.includes('may be the only copy. Back up')));
+    await restore(zk, [FILES], '');
+    assertAllServe(zk, TEN);
+  });
+
+  scenario("keeps its files as diverged when it gets the leader's snapshot", async (zk) => {
+    await mixTrees(zk);
+    zk.kill(1);
+    await createAll(zk, 3, paths('later', 1100));
+    await zk.restart(1);
+    await zk.serving();
+    assert.deepEqual(copies(zk, 1), ['diverged.1']);
+  });
 });
 
 describe('a member that has replayed its log', () => {
