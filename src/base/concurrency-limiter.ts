@@ -1,7 +1,9 @@
+import { Fifo } from './fifo.ts';
+
 /** Limits how many tasks run at once. The others wait in FIFO order. */
 export class ConcurrencyLimiter {
   private free: number;
-  private readonly waiting: (() => void)[] = [];
+  private readonly waiting = new Fifo<() => void>();
 
   constructor(count: number) {
     this.free = count;

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { exponentialBackoffMs } from '../../base/exponential-backoff.ts';
+import { Fifo } from '../../base/fifo.ts';
 import { pause } from '../../base/pause.ts';
 import type { Env } from '../../env/env.ts';
 import { SchemaRegistryError } from '../../formats/common/registry-error.ts';
@@ -22,7 +23,7 @@ export class Rest {
   private readonly limits: Pick<Settings, 'retries' | 'retryBackoffMs'>;
   private readonly instances: readonly InstanceClient[];
   private readonly closing = new AbortController();
-  private readonly waiting: (() => void)[] = [];
+  private readonly waiting = new Fifo<() => void>();
   /** The instance that responded last, which is tried first. */
   private current: InstanceClient;
   private inFlight = 0;

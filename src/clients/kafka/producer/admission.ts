@@ -1,3 +1,4 @@
+import { Fifo } from '../../../base/fifo.ts';
 import { toError } from '../../../base/realm.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -47,8 +48,8 @@ interface AdmissionOptions {
  */
 export class Admission {
   private readonly options: AdmissionOptions;
-  private readonly forTopic = new Map<string, Waiting[]>();
-  private readonly forMemory: Waiting[] = [];
+  private readonly forTopic = new Map<string, Fifo<Waiting>>();
+  private readonly forMemory = new Fifo<Waiting>();
   private readonly idle: (() => void)[] = [];
   private timer: Timer | undefined;
   /** Stops the metadata requests for records that have failed. */
@@ -84,7 +85,7 @@ export class Admission {
   /** Admits waiting records while the buffer has space. */
   proceed(): void {
     while (this.forMemory.length > 0) {
-      const [first] = this.forMemory;
+      const first = this.forMemory.peek();
       if (first === undefined || !(this.isWithdrawn(first) || this.append(first.record))) return;
       this.forMemory.shift();
     }
@@ -92,8 +93,8 @@ export class Admission {
   }
 
   fail(error: Error): void {
-    for (const waiting of this.forMemory.splice(0)) failOne(waiting, error);
-    for (const list of this.forTopic.values()) for (const waiting of list.splice(0)) failOne(waiting, error);
+    for (const waiting of this.forMemory.drain()) failOne(waiting, error);
+    for (const list of this.forTopic.values()) for (const waiting of list.drain()) failOne(waiting, error);
     this.forTopic.clear();
     for (const lookup of this.lookups) lookup.abort();
     this.timer?.cancel();
@@ -145,7 +146,8 @@ export class Admission {
       list.push(waiting);
       return;
     }
-    const begun = [waiting];
+    const begun = new Fifo<Waiting>();
+    begun.push(waiting);
     this.forTopic.set(topic, begun);
     if (this.options.accumulator.hasTopic(topic)) {
       this.releaseOrRefresh(topic, begun);
@@ -185,7 +187,7 @@ export class Admission {
    * Refreshes metadata while a record waits for its partition. Driven by a timer, because a response may
    * never come.
    */
-  private releaseOrRefresh(topic: string, list: Waiting[], attempt = 1): void {
+  private releaseOrRefresh(topic: string, list: Fifo<Waiting>, attempt = 1): void {
     const { env, cluster } = this.options;
     this.release(topic, list);
     if (this.forTopic.get(topic) !== list) return;
@@ -213,21 +215,21 @@ export class Admission {
   }
 
   /** Admits waiting records, up to the first whose partition may still appear. */
-  private release(topic: string, list: Waiting[]): void {
+  private release(topic: string, list: Fifo<Waiting>): void {
     if (this.forTopic.get(topic) !== list) return;
-    const held = list.findIndex((waiting) => this.awaitsPartition(waiting));
-    if (held < 0) this.forTopic.delete(topic);
-    for (const waiting of list.splice(0, held < 0 ? list.length : held)) {
+    const ready = list.shiftWhile((waiting) => !this.awaitsPartition(waiting));
+    if (list.length === 0) this.forTopic.delete(topic);
+    for (const waiting of ready) {
       if (this.isWithdrawn(waiting)) continue;
       if (this.forMemory.length > 0 || !this.append(waiting.record)) this.forMemory.push(waiting);
     }
     this.notifyIdle();
   }
 
-  private failTopic(topic: string, list: Waiting[], error: Error): void {
+  private failTopic(topic: string, list: Fifo<Waiting>, error: Error): void {
     if (this.forTopic.get(topic) !== list) return;
     this.forTopic.delete(topic);
-    for (const waiting of list) this.giveUp(waiting, error);
+    for (const waiting of list.drain()) this.giveUp(waiting, error);
     this.notifyIdle();
   }
 
@@ -258,10 +260,9 @@ export class Admission {
           ? bufferFull(record, settings, cluster)
           : noMetadata(record, settings, cluster);
       // All records have the same timeout, so they expire in order.
-      let late = 0;
-      while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
-      for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting));
-      next = Math.min(next, list[0]?.deadlineMs ?? Number.POSITIVE_INFINITY);
+      const late = list.shiftWhile(({ deadlineMs }) => deadlineMs <= nowMs);
+      for (const waiting of late) this.giveUp(waiting, tooLate(waiting));
+      next = Math.min(next, list.peek()?.deadlineMs ?? Number.POSITIVE_INFINITY);
     }
     if (next < Number.POSITIVE_INFINITY) {
       this.timer = env.timers.after(Math.max(1, Math.ceil(next - nowMs)), () => this.checkTimeouts());

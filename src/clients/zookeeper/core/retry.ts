@@ -1,6 +1,7 @@
 import { unlessAborted } from '../../../base/abort.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
 import type { CreateOptions } from './multi-operations.ts';
+import { RetryBackoff } from './retry-backoff.ts';
 import type { ZooKeeperClient } from './zookeeper-client.ts';
 import { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
@@ -21,13 +22,14 @@ export async function withRetries<T>(
   operation: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
+  const backoff = new RetryBackoff(client);
   for (;;) {
     try {
       signal?.throwIfAborted();
       return await unlessAborted(operation(), signal);
     } catch (error) {
       if (!isRetriable(error)) throw error;
-      await unlessAborted(client.connected(), signal);
+      await backoff.wait(error, signal);
     }
   }
 }
@@ -94,14 +96,16 @@ export async function createProtected(
   const parent = parentOf(path);
   const prefix = `_c_${randomId(client)}-`;
   const protectedPath = childOf(parent, prefix + path.slice(path.lastIndexOf('/') + 1));
+  const backoff = new RetryBackoff(client);
   for (;;) {
     try {
       return await client.create2(protectedPath, data, options);
     } catch (error) {
       if (!isRetriable(error)) throw error;
+      const created = await withRetries(client, () => findCreated(client, parent, prefix));
+      if (created !== undefined) return created;
+      await backoff.wait(error);
     }
-    const created = await withRetries(client, () => findCreated(client, parent, prefix));
-    if (created !== undefined) return created;
   }
 }
 

@@ -1,5 +1,6 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../base/byte-writer.ts';
+import { Fifo } from '../../../base/fifo.ts';
 import { hex } from '../../../base/hex.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { isTlsAlert } from '../../../base/tls-alert.ts';
@@ -21,7 +22,6 @@ import {
   SetSASLResponse,
 } from '../../../wire/zookeeper/protocol.ts';
 import type { ServerAddress } from './connect-string.ts';
-import { Fifo } from './fifo.ts';
 import type { ZooKeeperSecurity } from './security.ts';
 
 const NOTIFICATION = SpecialXid.notification;
@@ -147,14 +147,16 @@ export class SessionConnection {
     this.tick();
   }
 
-  /** Sends a request. `writeBody` writes the bytes after the header. */
-  send(header: RequestHeader, writeBody?: (writer: ByteWriter) => void): void {
+  /** Sends a request and returns its size. `writeBody` writes the bytes after the header. */
+  send(header: RequestHeader, writeBody?: (writer: ByteWriter) => void): number {
     const writer = new ByteWriter();
     // Placeholder for the length, which is filled in at the end.
     writer.int32(0);
     RequestHeader.write(writer, header);
     writeBody?.(writer);
+    const bytes = writer.length - 4;
     this.sendFrame(writer);
+    return bytes;
   }
 
   /** Closes the connection without reporting an event. */

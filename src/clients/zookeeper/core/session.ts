@@ -1,5 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { Fifo } from '../../../base/fifo.ts';
 import { hex } from '../../../base/hex.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { OutageLog } from '../../../base/outage-log.ts';
@@ -18,13 +19,12 @@ import {
 } from '../../../wire/zookeeper/protocol.ts';
 import { callIsolated } from './call-isolated.ts';
 import type { ServerAddress } from './connect-string.ts';
-import { Fifo } from './fifo.ts';
 import { findReadWriteServer } from './find-read-write-server.ts';
 import type { Chroot } from './path.ts';
 import type { ZooKeeperSecurity } from './security.ts';
 import { type HandshakeFailure, SessionConnection } from './session-connection.ts';
 import { type WatchEventType, Watches } from './watches.ts';
-import { ZooKeeperError } from './zookeeper-error.ts';
+import { LargeRequestLoss, ZooKeeperError } from './zookeeper-error.ts';
 
 export type SessionState =
   | 'connecting'
@@ -78,6 +78,8 @@ export interface SessionOptions {
 const PASSWORD_BYTES = 16;
 /** Maximum backoff after all servers have been tried without success. */
 const ROUND_PAUSE_MS = 1000;
+/** A server with the default `jute.maxbuffer` closes the connection when it receives a larger request. */
+const DEFAULT_MAX_REQUEST_BYTES = 0xf_ffff;
 const LAST_XID = 0x7fff_ffff;
 
 const EVENT_TYPES: ReadonlyMap<number, WatchEventType> = new Map(
@@ -122,7 +124,7 @@ export class Session {
   /** Requests that wait for a connection. */
   private readonly waiting = new Fifo<SessionRequest>();
   /** Requests in flight. */
-  private readonly sent = new Fifo<{ xid: number; request: SessionRequest }>();
+  private readonly sent = new Fifo<{ xid: number; request: SessionRequest; bytes: number }>();
   readonly #auth: AuthEntry[];
   /** Auth packets in flight on this connection. */
   readonly #sentAuth = new Fifo<AuthEntry>();
@@ -367,8 +369,9 @@ export class Session {
 
   private sendRequest(request: SessionRequest): void {
     const xid = this.nextXid();
-    this.sent.push({ xid, request });
-    this.#connection?.send({ xid, type: request.type }, request.write);
+    const sent = { xid, request, bytes: 0 };
+    this.sent.push(sent);
+    sent.bytes = this.#connection?.send({ xid, type: request.type }, request.write) ?? 0;
   }
 
   private receive(header: ReplyHeader, body: ByteReader): void {
@@ -454,8 +457,14 @@ export class Session {
   }
 
   private failRequests(): void {
-    const requests = [...this.sent.drain().map((each) => each.request), ...this.waiting.drain()];
-    for (const request of requests) request.fail(this.lossAt(request.path));
+    const [sent, waiting] = [this.sent.drain(), this.waiting.drain()];
+    for (const { request, bytes } of sent) {
+      const mayBeTooLarge = this.current === 'connecting' && bytes > DEFAULT_MAX_REQUEST_BYTES;
+      request.fail(
+        mayBeTooLarge ? new LargeRequestLoss(request.path, bytes, this.lossCause) : this.lossAt(request.path),
+      );
+    }
+    for (const request of waiting) request.fail(this.lossAt(request.path));
   }
 
   /** Enters a terminal state. */

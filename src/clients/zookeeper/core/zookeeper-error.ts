@@ -57,6 +57,20 @@ export class ZooKeeperError extends Error {
   }
 }
 
+/**
+ * A connection loss that the size of the request may have caused.
+ * @internal
+ */
+export class LargeRequestLoss extends ZooKeeperError {
+  readonly advice: string;
+
+  constructor(path: string, bytes: number, cause: Error | undefined) {
+    const advice = `a request of ${bytes} bytes, which exceeds the default limit of 1 MB: store less data, or raise jute.maxbuffer on all servers`;
+    super('CONNECTIONLOSS', path, { text: `the connection was lost during ${advice}`, cause });
+    this.advice = advice;
+  }
+}
+
 /** Whether `error` is a ZooKeeperError with that code. */
 export function isZooKeeperError(error: unknown, code: ErrorName): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.code === code;

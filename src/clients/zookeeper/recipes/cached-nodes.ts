@@ -1,7 +1,8 @@
+import { getOrPut } from '../../../base/collections.ts';
 import { errorMessage } from '../../../base/error-message.ts';
 import { unpinned } from '../../../base/own-bytes.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
-import { childOf, withRetries } from '../core/retry.ts';
+import { childOf, parentOf, withRetries } from '../core/retry.ts';
 import type { WatchEvent } from '../core/watches.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
@@ -40,6 +41,9 @@ export class CachedNodes {
   private readonly depth: CacheDepth;
   private readonly onChange: (change: CacheChange) => void;
   private readonly nodes = new Map<string, CachedNode>();
+  /** By path, the children that are cached or have cached descendants. */
+  private readonly children = new Map<string, Set<string>>();
+  private hasWarnedOfAcl = false;
   /** Paths to reread, and whether to list their children too. */
   private readonly stale = new Map<string, boolean>();
   private readonly ended = new AbortController();
@@ -112,7 +116,7 @@ export class CachedNodes {
 
   private changed({ type, path }: WatchEvent): void {
     if (type === 'sessionEnded') {
-      this.end('the session has ended');
+      this.fail('the session has ended');
       return;
     }
     const isChange = type === 'nodeCreated' || type === 'nodeDataChanged' || type === 'nodeDeleted';
@@ -139,7 +143,7 @@ export class CachedNodes {
         if (this.lost.aborted) return;
       }
     } catch (error) {
-      this.end(errorMessage(error));
+      this.fail(errorMessage(error));
     } finally {
       this.reading = undefined;
     }
@@ -159,24 +163,44 @@ export class CachedNodes {
       const names = await withRetries(client, () => client.getChildren(path), this.lost);
       for (const name of names) this.stale.set(childOf(path, name), true);
     } catch (error) {
-      if (!isZooKeeperError(error, 'NONODE')) throw error;
+      if (isZooKeeperError(error, 'NOAUTH') && path !== this.root) this.warnOfAcl(path);
+      else if (!isZooKeeperError(error, 'NONODE')) throw error;
       this.remove(path);
     }
   }
 
+  private warnOfAcl(path: string): void {
+    const level = this.hasWarnedOfAcl ? 'debug' : 'warn';
+    this.hasWarnedOfAcl = true;
+    this.client.env.log[level]('a cache skips znodes that this client may not read (NOAUTH)', { path });
+  }
+
   private put(node: CachedNode, type: 'added' | 'changed'): void {
     this.nodes.set(node.path, node);
+    for (let at = node.path; at.length > this.root.length; at = parentOf(at))
+      getOrPut(this.children, parentOf(at), () => new Set<string>()).add(at);
     this.notify({ type, node });
   }
 
   /** Removes a node from the cache, descendants first. */
   private remove(path: string): void {
-    const below = childOf(path, '');
-    const gone = this.all().filter((node) => node.path === path || node.path.startsWith(below));
-    for (const node of gone.reverse()) {
-      this.nodes.delete(node.path);
-      this.notify({ type: 'removed', node });
+    const paths = [path];
+    for (const each of paths) for (const child of this.children.get(each) ?? []) paths.push(child);
+    for (const each of paths.sort().reverse()) {
+      const node = this.nodes.get(each);
+      this.nodes.delete(each);
+      this.unlink(each);
+      if (node !== undefined) this.notify({ type: 'removed', node });
     }
+  }
+
+  /** Removes a path from `children`, and the ancestors that were there only for it. */
+  private unlink(path: string): void {
+    const parent = parentOf(path);
+    const siblings = this.children.get(parent);
+    if (siblings?.delete(path) !== true || siblings.size > 0) return;
+    this.children.delete(parent);
+    if (!this.nodes.has(parent)) this.unlink(parent);
   }
 
   /** An exception in the listener must not stop the cache. */
@@ -187,6 +211,12 @@ export class CachedNodes {
       const { path } = change.node;
       this.client.env.log.error('onChange of a cache failed; the cache keeps running', { error, path });
     }
+  }
+
+  private fail(why: string): void {
+    if (!this.lost.aborted && this.client.state !== 'closed')
+      this.client.env.log.warn('a cache has stopped updating', { path: this.root, why });
+    this.end(why);
   }
 
   private end(why: string): void {

@@ -1,4 +1,5 @@
 import { createIfAbsent, inContainer, isRetriable, parentOf, randomId, withRetries } from '../core/retry.ts';
+import { RetryBackoff } from '../core/retry-backoff.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError, ZooKeeperError } from '../core/zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
@@ -41,6 +42,7 @@ export class Counter {
   private async addOnce(delta: number): Promise<number> {
     const { client, path } = this;
     const id = Buffer.from(randomId(client));
+    const backoff = new RetryBackoff(client);
     for (;;) {
       const { value, version } = await this.read();
       const sum = value + delta;
@@ -58,6 +60,7 @@ export class Counter {
         if (isZooKeeperError(error, 'NONODE')) await this.prepare();
         else if (isRetriable(error)) {
           if (await this.isNoted(id)) return sum;
+          await backoff.wait(error);
         } else if (!isZooKeeperError(error, 'BADVERSION')) throw error;
       }
     }

@@ -1,5 +1,6 @@
 import { unlessAborted } from '../../../base/abort.ts';
 import { isRetriable, withRetries } from '../core/retry.ts';
+import { RetryBackoff } from '../core/retry-backoff.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError, ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type ContendOptions, leavePlace, placeOf, placesAmong, takePlace, watchOnce } from './contender.ts';
@@ -37,6 +38,7 @@ export class DoubleBarrier {
 
   /** Resolves when `parties` clients have entered, which starts their round. */
   async enter(options: ContendOptions = {}): Promise<BarrierRound> {
+    const backoff = new RetryBackoff(this.client);
     const { client, path: container } = this;
     const { signal } = options;
     const { path, stat } = await takePlace(client, container, 'party', options);
@@ -64,7 +66,7 @@ export class DoubleBarrier {
         else {
           const first = places[0]?.sequence ?? NOBODY;
           const kept = rounds.filter((end) => end >= first);
-          await this.letIn([...kept, last.sequence], now.version);
+          await this.letIn([...kept, last.sequence], now.version, backoff);
         }
       }
     } catch (error) {
@@ -77,11 +79,11 @@ export class DoubleBarrier {
    * The first client to see enough parties starts the round, and the others get BADVERSION. After a lost
    * response, the caller rereads the node.
    */
-  private async letIn(rounds: readonly number[], version: number): Promise<void> {
+  private async letIn(rounds: readonly number[], version: number, backoff: RetryBackoff): Promise<void> {
     try {
       await this.client.setData(this.path, Buffer.from(rounds.join(' ')), version);
     } catch (error) {
-      if (isRetriable(error)) await this.client.connected();
+      if (isRetriable(error)) await backoff.wait(error);
       else if (!isZooKeeperError(error, 'BADVERSION')) throw error;
     }
   }

@@ -12,6 +12,7 @@ import {
   withRetries,
   writeWithRetries,
 } from '../core/retry.ts';
+import { RetryBackoff } from '../core/retry-backoff.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
@@ -117,12 +118,14 @@ async function writeTerms(
   path: string,
   write: { terms: Terms; data: Buffer; version: number },
 ): Promise<Stat | undefined> {
+  const backoff = new RetryBackoff(client);
   for (;;) {
     try {
       return await client.setData(path, write.data, write.version);
     } catch (error) {
       if (isZooKeeperError(error, 'BADVERSION')) return undefined;
       if (!isRetriable(error)) throw error;
+      await backoff.wait(error);
     }
     const { data, stat } = await withRetries(client, async () => {
       await client.sync(path);

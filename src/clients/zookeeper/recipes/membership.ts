@@ -1,5 +1,6 @@
 import { unlessAborted } from '../../../base/abort.ts';
 import { childOf, childrenIn, inContainer, isRetriable, withRetries } from '../core/retry.ts';
+import { RetryBackoff } from '../core/retry-backoff.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
@@ -24,6 +25,7 @@ export class Membership {
     const { client } = this;
     const path = childOf(this.path, id);
     let mayBeDone = false;
+    const backoff = new RetryBackoff(client);
     for (;;) {
       try {
         const create = () => client.create2(path, data, { mode: 'ephemeral' });
@@ -32,7 +34,7 @@ export class Membership {
       } catch (error) {
         if (isRetriable(error)) {
           mayBeDone = true;
-          await client.connected();
+          await backoff.wait(error);
         } else if (isZooKeeperError(error, 'NODEEXISTS')) {
           const stat = await withRetries(client, () => client.exists(path));
           if (stat === null) continue;

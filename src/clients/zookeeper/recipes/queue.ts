@@ -47,7 +47,7 @@ export class Queue {
   private readonly items: WorkItems;
 
   constructor(client: ZooKeeperClient, path: string) {
-    this.items = new WorkItems(client, path, (places) => places);
+    this.items = new WorkItems(client, path);
   }
 
   /**

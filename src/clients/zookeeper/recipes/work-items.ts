@@ -1,11 +1,15 @@
 import { unlessAborted } from '../../../base/abort.ts';
 import { unpinned } from '../../../base/own-bytes.ts';
 import { childOf, childrenIn, ensureContainer, isRetriable, randomId, withRetries } from '../core/retry.ts';
+import { RetryBackoff } from '../core/retry-backoff.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { leavePlace, type Place, placesAmong, watchOnce } from './contender.ts';
 import { deleteOwned, isThere, Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
+
+/** Listing this many items costs about as much as one more request. */
+const ITEMS_PER_REQUEST = 100;
 
 /** A queue item claimed by this worker. */
 export class TakenItem {
@@ -59,6 +63,7 @@ export class TakenItem {
     const operations = [claim.path, itemPath].map((path) => ({ op: 'delete' as const, path }));
     const lost = (): RecipeError => new RecipeError('LOST', itemPath, 'its claim is gone');
     let mayBeDone = false;
+    const backoff = new RetryBackoff(client);
     for (;;) {
       try {
         if (mayBeDone && !(await isThere(client, claim))) {
@@ -72,7 +77,7 @@ export class TakenItem {
         if (isZooKeeperError(error, 'NONODE')) throw lost();
         if (!isRetriable(error)) throw error;
         mayBeDone = true;
-        await client.connected();
+        await backoff.wait(error);
       }
     }
   }
@@ -106,9 +111,11 @@ export class WorkItems {
   private readonly items: string;
   private readonly claims: string;
   private readonly puts: string;
-  private readonly inOrder: (places: Place[]) => Place[];
+  private readonly inOrder: ((places: Place[]) => Place[]) | undefined;
+  /** The last listing of a FIFO queue, less the items found deleted. No later item can precede these. */
+  private listed = new Set<string>();
 
-  constructor(client: ZooKeeperClient, path: string, inOrder: (places: Place[]) => Place[]) {
+  constructor(client: ZooKeeperClient, path: string, inOrder?: (places: Place[]) => Place[]) {
     this.client = client;
     this.items = childOf(path, 'items');
     this.claims = childOf(path, 'claims');
@@ -125,6 +132,7 @@ export class WorkItems {
     const id = randomId(client);
     const note = childOf(puts, id);
     const item = childOf(items, `_c_${id}-${label}-`);
+    const backoff = new RetryBackoff(client);
     for (;;) {
       try {
         await client.multi([
@@ -136,7 +144,7 @@ export class WorkItems {
         if (isZooKeeperError(error, 'NODEEXISTS')) break;
         if (isZooKeeperError(error, 'NONODE'))
           await ensureContainer(client, error.opIndex === 0 ? puts : items);
-        else if (isRetriable(error)) await client.connected();
+        else if (isRetriable(error)) await backoff.wait(error);
         else throw error;
       }
     }
@@ -150,18 +158,45 @@ export class WorkItems {
   }
 
   async take(signal: AbortSignal | undefined): Promise<TakenItem> {
+    const next = await this.takeListed(signal);
+    if (next !== undefined) return next;
     for (;;) {
       const { fired: change, watch: changed } = watchOnce();
       const items = placesAmong(await childrenIn(this.client, this.items, changed, signal));
       const claimed = new Set(await childrenIn(this.client, this.claims, changed, signal));
-      const free = this.inOrder(items).filter(({ name }) => !claimed.has(name));
+      if (this.inOrder === undefined) this.listed = new Set(items.map(({ name }) => name));
+      const free = (this.inOrder?.(items) ?? items).filter(({ name }) => !claimed.has(name));
       for (const { name } of free) {
-        const claiming = this.claim(name);
-        const taken = await unlessAborted(claiming, signal, (late) => void late?.[Symbol.asyncDispose]());
+        const taken = await this.claimUnlessAborted(name, signal);
         if (taken !== undefined) return taken;
       }
       if (free.length === 0) await unlessAborted(change, signal);
     }
+  }
+
+  /** Takes an item of a long queue without listing it again. Gives up when a new listing is cheaper. */
+  private async takeListed(signal: AbortSignal | undefined): Promise<TakenItem | undefined> {
+    const { client, listed } = this;
+    let attempts = Math.floor(listed.size / ITEMS_PER_REQUEST);
+    // The first attempt usually finds that the previous item is completed.
+    if (attempts < 2) return undefined;
+    const claimed = new Set(await childrenIn(client, this.claims, undefined, signal));
+    for (const name of listed) {
+      if (claimed.has(name)) continue;
+      if (attempts-- === 0) break;
+      const stat = await withRetries(client, () => client.exists(childOf(this.items, name)), signal);
+      if (stat === null) {
+        listed.delete(name);
+        continue;
+      }
+      const taken = await this.claimUnlessAborted(name, signal);
+      if (taken !== undefined) return taken;
+    }
+    return undefined;
+  }
+
+  private claimUnlessAborted(name: string, signal: AbortSignal | undefined): Promise<TakenItem | undefined> {
+    return unlessAborted(this.claim(name), signal, (late) => void late?.[Symbol.asyncDispose]());
   }
 
   /** Returns undefined if the item is claimed by another worker or has been deleted. */
@@ -183,6 +218,7 @@ export class WorkItems {
   private async createClaim(item: string, path: string): Promise<Ownership | undefined> {
     const { client } = this;
     const id = randomId(client);
+    const backoff = new RetryBackoff(client);
     for (;;) {
       try {
         await client.multi([
@@ -195,7 +231,7 @@ export class WorkItems {
         if (isZooKeeperError(error, 'NONODE')) {
           if (error.opIndex === 0) return undefined;
           await ensureContainer(client, this.claims);
-        } else if (isRetriable(error)) await client.connected();
+        } else if (isRetriable(error)) await backoff.wait(error);
         else throw error;
       }
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Fifo } from '../../../../src/base/fifo.ts';
 import { parseConnectString } from '../../../../src/clients/zookeeper/core/connect-string.ts';
-import { Fifo } from '../../../../src/clients/zookeeper/core/fifo.ts';
 import { Chroot } from '../../../../src/clients/zookeeper/core/path.ts';
 import { Watches } from '../../../../src/clients/zookeeper/core/watches.ts';
 import { isZooKeeperError, ZooKeeperError } from '../../../../src/clients/zookeeper/core/zookeeper-error.ts';

@@ -48,6 +48,23 @@ describe('a record that waits for buffer space', () => {
     });
   }
 
+  it('is admitted without moving the records behind it', async (t) => {
+    const bed = new ProducerBed(ONE_BATCH);
+    await bed.call((producer) => producer.sendMany(Array.from({ length: 1000 }, () => RECORD)));
+    const { shift } = Array.prototype;
+    t.after(() => {
+      Array.prototype.shift = shift;
+    });
+    let longest = 0;
+    Array.prototype.shift = function (this: unknown[]) {
+      longest = Math.max(longest, this.length);
+      return shift.call(this);
+    };
+    await bed.answer();
+    assert.equal(bed.inFlight.length, 1);
+    assert.ok(longest < 500, `shifted an array of ${longest}`);
+  });
+
   it('fails maxBlockMs after its own send', async () => {
     const bed = new ProducerBed(ONE_BATCH);
     await bed.send('a');

@@ -1,4 +1,4 @@
-/** A FIFO queue with constant-time push and shift. */
+/** A FIFO queue with constant-time push and shift. `Array.shift` copies a long array on every call. */
 export class Fifo<T> {
   private values: (T | undefined)[] = [];
   private head = 0;
@@ -27,6 +27,13 @@ export class Fifo<T> {
       this.head = 0;
     }
     return value;
+  }
+
+  /** Removes and returns the values before the first one that fails `test`. */
+  shiftWhile(test: (value: T) => boolean): T[] {
+    const values: T[] = [];
+    while (this.length > 0 && test(this.peek() as T)) values.push(this.shift() as T);
+    return values;
   }
 
   /** Removes and returns all values. */
