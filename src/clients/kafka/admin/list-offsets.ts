@@ -55,8 +55,8 @@ export function listOffsets(
 ): ItemResults<string, ListedOffset> {
   const isCommitted = wordOf(call.cluster.env.log, ISOLATION_LEVEL, isolationLevel) === 'read_committed';
   for (const { at } of queries) {
-    // JavaScript callers may have omitted `at`.
-    if (typeof at === 'string' ? at in POINTS : at !== undefined) continue;
+    // JavaScript callers may have omitted `at`, or passed a number or a Date.
+    if (typeof at === 'string' ? at in POINTS : at?.timestampMs !== undefined) continue;
     const points = Object.keys(POINTS).join(', ');
     throw invalidArgument(`the option 'at' is ${String(at)}: specify ${points} or { timestampMs }`);
   }

@@ -294,6 +294,8 @@ describe('the admin client reports', () => {
         { topic: 'orders', at: 'latest' },
         { topic: 'orders', partition: 0 },
         { topic: 'orders', partition: 0, at: 'end' },
+        { topic: 'orders', partition: 0, at: 1_700_000_000_000 },
+        { topic: 'orders', partition: 0, at: null },
       ]) {
         await assert.rejects(
           async () => admin.listOffsets([query as never]),
