@@ -4,6 +4,7 @@ import type { SecurityConfig } from '../kafka/security/security-config.ts';
 import { ADMIN_EVENTS, CompatAdmin } from './admin/admin.ts';
 import { CompatCluster, type CompatClusterOptions } from './common/compat-cluster.ts';
 import { Instrumentation } from './common/instrumentation.ts';
+import { withNumbers } from './common/numeric-options.ts';
 import type { OffsetTable } from './common/offset-table.ts';
 import { plainClient } from './common/plain-client.ts';
 import { CONSUMER_EVENTS, CompatConsumer } from './consumer/consumer.ts';
@@ -45,15 +46,15 @@ export class CompatKafka {
   }
 
   producer(config: ProducerConfig = {}): Producer {
-    return plainClient(this[FACTORY].producer(config));
+    return plainClient(this[FACTORY].producer(withNumbers(config, this[FACTORY].rootLogger)));
   }
 
   consumer(config: ConsumerConfig): Consumer {
-    return plainClient(this[FACTORY].consumer(config));
+    return plainClient(this[FACTORY].consumer(withNumbers(config, this[FACTORY].rootLogger)));
   }
 
   admin(config: AdminConfig = {}): Admin {
-    return plainClient(this[FACTORY].admin(config));
+    return plainClient(this[FACTORY].admin(withNumbers(config, this[FACTORY].rootLogger)));
   }
 
   logger(): Logger {
@@ -70,15 +71,16 @@ class ClientFactory {
   /** The offsets that transactions have sent, by group. Shared by all clients of this instance. */
   private readonly committed = new Map<string, OffsetTable>();
 
-  constructor(env: Env, config: KafkaConfig, defaultLogCreator: logCreator, host: KafkaHost) {
-    const { ssl, sasl, ...open } = config;
-    this.config = ssl || sasl ? { ...open, brokers: config.brokers } : config;
+  constructor(env: Env, given: KafkaConfig, defaultLogCreator: logCreator, host: KafkaHost) {
     this.rootLogger = createLogger(
       env.clock,
-      config.logLevel ?? logLevel.INFO,
-      config.logCreator ?? defaultLogCreator,
+      given.logLevel ?? logLevel.INFO,
+      given.logCreator ?? defaultLogCreator,
       host.logLevelName,
     );
+    const config = withNumbers(given, this.rootLogger);
+    const { ssl, sasl, ...open } = config;
+    this.config = ssl || sasl ? { ...open, brokers: config.brokers } : config;
     const log = nativeLog(this.rootLogger.namespace('Streamkeeper'));
     this.env = { ...withSocketFactory(env, config, host), log };
     this.securityConfig = securityOf(

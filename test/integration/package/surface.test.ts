@@ -35,8 +35,21 @@ const STORAGE_FLAGS = [
   'kafka-storage info needs: +--config',
 ];
 
+const KAFKAJS_TYPES = [
+  // An overload. The original signature is still the last.
+  'kafkajs.AuthenticationProviderArgs.saslAuthenticate(0) needs: +response',
+  // They take `any`, as in kafkajs.
+  'kafkajs.ISocketFactory() takes: -object',
+  'kafkajs.LoggerEntryContent[] takes: -unknown',
+];
+
 /** Differences from release 1 that break no program. */
 const COMPATIBLE_WITH_1 = [
+  // An overload for one listener of several events. The original signature is still the last.
+  ...['Admin', 'Consumer', 'Producer'].map(
+    (name) => `kafkajs.${name}.on(1)(0) is: +kafkajs.InstrumentationEvent`,
+  ),
+  ...KAFKAJS_TYPES,
   ...STORAGE_FLAGS,
   REGISTRY_PORT,
   SERDE_AS_INPUT,
@@ -92,6 +105,7 @@ const CONFIG_SINCE_3 = 'BrokerConfig needs: +streamkeeperApiVersions';
 
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2 = [
+  ...KAFKAJS_TYPES,
   CONFIG_SINCE_3,
   ...STORAGE_FLAGS,
   ...REGISTRY_CLIENT,
@@ -173,6 +187,7 @@ const STOP_VARIABLES = Object.entries({
 
 /** Differences from release 3 that break no program. */
 const COMPATIBLE_WITH_3 = [
+  ...KAFKAJS_TYPES,
   ...STOP_VARIABLES,
   CONFIG_SINCE_3,
   ...STORAGE_FLAGS,
@@ -196,17 +211,23 @@ const COMPATIBLE_WITH_3 = [
 ];
 
 /** Differences from release 4 that break no program. */
-const COMPATIBLE_WITH_4: readonly string[] = [...STOP_VARIABLES, ...LOST_SERDES, ...WINDOWED_SERDES];
+const COMPATIBLE_WITH_4: readonly string[] = [
+  ...KAFKAJS_TYPES,
+  ...STOP_VARIABLES,
+  ...LOST_SERDES,
+  ...WINDOWED_SERDES,
+];
 
 /** Differences from release 5 that break no program. */
 const COMPATIBLE_WITH_5: readonly string[] = [
+  ...KAFKAJS_TYPES,
   ...STOP_VARIABLES,
   // Release 4 installed no event trigger, and it can make the application's migrations and restores fail. An installed one stays.
   'connect source PostgresSource publication.event.trigger is: -true +null',
 ];
 
 /** Differences from release 6 that break no program. */
-const COMPATIBLE_WITH_6: readonly string[] = [];
+const COMPATIBLE_WITH_6: readonly string[] = [...KAFKAJS_TYPES];
 
 /** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
 const RENAMED = new Map([

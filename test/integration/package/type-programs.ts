@@ -26,6 +26,7 @@ const TABLE: readonly (readonly [string, readonly number[], RegExp])[] = [
   ['streams', [3], /^(SerdeFor|Stream|Table|Cogrouped)\./],
   ['registry-streams', [3], /^SchemaRegistry\.display/],
   ['windowed-serdes', [3, 4], /^\w+WindowedSerde\(/],
+  ['kafkajs', [1, 2, 3, 4, 5, 6], /^kafkajs\./],
   ['registry-state', [4], /^Stream\.groupByKey/],
 ];
 

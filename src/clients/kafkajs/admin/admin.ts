@@ -1,5 +1,6 @@
 import { describeGroups } from '../common/describe-groups.ts';
 import type { Instrumentation } from '../common/instrumentation.ts';
+import { withNumbers } from '../common/numeric-options.ts';
 import type { Admin, AdminEvents } from '../types/admin.ts';
 import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
@@ -27,6 +28,7 @@ export class CompatAdmin implements Admin {
   private readonly pending: PendingCalls;
   private readonly log: Logger;
   private readonly instrumentation: Instrumentation<AdminEvents>;
+  private hasWarnedOfReset = false;
 
   constructor(deps: AdminDependencies & { readonly instrumentation: Instrumentation<AdminEvents> }) {
     this.log = deps.logger.namespace('Admin');
@@ -53,15 +55,15 @@ export class CompatAdmin implements Admin {
   }
 
   createTopics(options: Parameters<Admin['createTopics']>[0]) {
-    return this.pending.track(() => topics.createTopics(this.calls, options));
+    return this.pending.track(() => topics.createTopics(this.calls, withNumbers(options, this.log)));
   }
 
   deleteTopics(options: Parameters<Admin['deleteTopics']>[0]) {
-    return this.pending.track(() => topics.deleteTopics(this.calls, options));
+    return this.pending.track(() => topics.deleteTopics(this.calls, withNumbers(options, this.log)));
   }
 
   createPartitions(options: Parameters<Admin['createPartitions']>[0]) {
-    return this.pending.track(() => topics.createPartitions(this.calls, options));
+    return this.pending.track(() => topics.createPartitions(this.calls, withNumbers(options, this.log)));
   }
 
   deleteTopicRecords(options: Parameters<Admin['deleteTopicRecords']>[0]) {
@@ -110,8 +112,14 @@ export class CompatAdmin implements Admin {
     return this.pending.track(() => offsets.setOffsets(this.calls, options));
   }
 
-  resetOffsets(options: { groupId: string; topic: string; earliest?: boolean }) {
-    return this.pending.track(() => offsets.resetOffsets(this.calls, options));
+  async resetOffsets(options: { groupId: string; topic: string; earliest?: boolean }) {
+    await this.pending.track(() => offsets.resetOffsets(this.calls, options));
+    if (options.earliest === undefined && !this.hasWarnedOfReset) {
+      this.hasWarnedOfReset = true;
+      this.log.warn(
+        'resetOffsets moves the group to the end of the topic, even for consumers with fromBeginning, unlike in kafkajs: pass earliest: true to read the topic again, or earliest: false to skip it',
+      );
+    }
   }
 
   describeConfigs(options: Parameters<Admin['describeConfigs']>[0]) {
@@ -151,11 +159,15 @@ export class CompatAdmin implements Admin {
   }
 
   alterPartitionReassignments(options: Parameters<Admin['alterPartitionReassignments']>[0]) {
-    return this.pending.track(() => reassignments.alterPartitionReassignments(this.calls, options));
+    return this.pending.track(() =>
+      reassignments.alterPartitionReassignments(this.calls, withNumbers(options, this.log)),
+    );
   }
 
   listPartitionReassignments(options: Parameters<Admin['listPartitionReassignments']>[0] = {}) {
-    return this.pending.track(() => reassignments.listPartitionReassignments(this.calls, options));
+    return this.pending.track(() =>
+      reassignments.listPartitionReassignments(this.calls, withNumbers(options, this.log)),
+    );
   }
 
   on(eventName: string, listener: (event: never) => void): () => void {

@@ -32,6 +32,7 @@ import {
 import type { Logger } from '../types/logging.ts';
 import { hasType } from './error-kinds.ts';
 import { protocolError, throwIfCode, toKafkaJSError } from './error-types.ts';
+import { NEVER_MS } from './numeric-options.ts';
 import { type Attempt, Bail, createRetrier, type Retrier } from './retrier.ts';
 
 /** The request and metadata settings of one kafkajs client. */
@@ -52,8 +53,6 @@ export const DEFAULT_CLIENT_ID = 'kafkajs';
 const DEFAULT_METADATA_MAX_AGE_MS = 300_000;
 const DEFAULT_CONNECTION_TIMEOUT_MS = 1000;
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
-/** The timeout for `enforceRequestTimeout: false`: one day. */
-const NEVER_MS = 86_400_000;
 
 export function requestTimeoutOf(config: KafkaConfig): number {
   return config.enforceRequestTimeout === false

@@ -9,6 +9,7 @@ import { CooperativeAssigner } from '../common/cooperative-assigner.ts';
 import { describeGroups } from '../common/describe-groups.ts';
 import { hasType } from '../common/error-kinds.ts';
 import { METRICS, type Measured } from '../common/measured.ts';
+import { withNumbers } from '../common/numeric-options.ts';
 import { createRetrier, INITIAL_RETRY_TIME_MS, MIN_BACKOFF_MS } from '../common/retrier.ts';
 import { roundRobin } from '../common/round-robin-assigner.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from '../types/constants.ts';
@@ -204,7 +205,7 @@ export class CompatConsumer implements Consumer {
     }
     this.isWanted = true;
     this.isClosed = false;
-    const started = this.#start(runSettings(config));
+    const started = this.#start(runSettings(withNumbers(config, this.log)));
     return this.settings.calls.withoutDeadlock(started);
   }
 
@@ -418,15 +419,15 @@ function consumerSettings(
     assigners,
     isCooperative:
       assigners.length > 0 && assigners.every((assigner) => assigner instanceof CooperativeAssigner),
-    sessionTimeoutMs: clamped(1, sessionTimeout),
-    rebalanceTimeoutMs: clamped(0, config.rebalanceTimeout ?? 60_000),
-    heartbeatIntervalMs: clamped(1, heartbeatInterval),
+    sessionTimeoutMs: sessionTimeout,
+    rebalanceTimeoutMs: config.rebalanceTimeout ?? 60_000,
+    heartbeatIntervalMs: heartbeatInterval,
     commitRetries: config.retry?.retries ?? Number.POSITIVE_INFINITY,
     fetch: {
-      maxPartitionFetchBytes: clamped(1, config.maxBytesPerPartition ?? 1_048_576),
-      fetchMinBytes: clamped(0, config.minBytes ?? 1),
-      fetchMaxBytes: clamped(1, config.maxBytes ?? 10_485_760),
-      fetchMaxWaitMs: clamped(0, config.maxWaitTimeInMs ?? 5000),
+      maxPartitionFetchBytes: config.maxBytesPerPartition ?? 1_048_576,
+      fetchMinBytes: config.minBytes ?? 1,
+      fetchMaxBytes: config.maxBytes ?? 10_485_760,
+      fetchMaxWaitMs: config.maxWaitTimeInMs ?? 5000,
       isolationLevel: deps.isolationLevel === 0 ? 'read_uncommitted' : 'read_committed',
       clientRack: config.rackId ?? '',
       allowAutoCreateTopics: config.allowAutoTopicCreation ?? true,
@@ -438,18 +439,13 @@ function consumerSettings(
   };
 }
 
-/** kafkajs does not validate numbers, so programs pass zeros, and strings from the environment. */
-function clamped(min: number, value: number): number {
-  return Math.min(0x7fff_ffff, Math.max(min, Math.trunc(Number(value)) || 0));
-}
-
 function runSettings(config: ConsumerRunConfig): RunSettings {
   return {
     autoCommit: config.autoCommit ?? true,
     autoCommitInterval: config.autoCommitInterval ?? null,
     autoCommitThreshold: config.autoCommitThreshold ?? null,
     eachBatchAutoResolve: config.eachBatchAutoResolve ?? true,
-    concurrency: clamped(1, config.partitionsConsumedConcurrently ?? 1),
+    concurrency: config.partitionsConsumedConcurrently ?? 1,
     eachBatch: config.eachBatch ?? null,
     eachMessage: config.eachMessage ?? null,
   };

@@ -122,7 +122,7 @@ export class OffsetCommits {
   /** Whether `autoCommitInterval` has elapsed or `autoCommitThreshold` is reached. */
   isDue(nowMs: number): boolean {
     const { autoCommitInterval: interval, autoCommitThreshold: threshold } = this.run;
-    if (interval !== null && nowMs >= this.lastCommitMs + Number(interval)) return true;
+    if (interval !== null && nowMs >= this.lastCommitMs + interval) return true;
     if (threshold === null) return false;
     let count = 0;
     for (const partition of this.member.subscription.partitions) {

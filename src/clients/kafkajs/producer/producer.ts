@@ -2,6 +2,7 @@ import type { Env } from '../../../env/env.ts';
 import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
 import type { Instrumentation } from '../common/instrumentation.ts';
 import { METRICS, type Measured } from '../common/measured.ts';
+import { batchWithNumbers } from '../common/numeric-options.ts';
 import type { OffsetTable } from '../common/offset-table.ts';
 import { partitionerWith } from '../common/partitioners.ts';
 import type { RetryOptions } from '../types/common.ts';
@@ -150,9 +151,10 @@ export class CompatProducer implements Producer {
     } as ProducerBatch);
   }
 
-  sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]> {
+  sendBatch(given: ProducerBatch): Promise<RecordMetadata[]> {
     // An async method would add two promises to each send.
     try {
+      const batch = batchWithNumbers(given, this.isIdempotent());
       this.#check(batch, this.isIdempotent());
       return this.sender.sendBatch(batch);
     } catch (error) {

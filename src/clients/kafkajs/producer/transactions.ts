@@ -1,5 +1,6 @@
 import { getOrPut } from '../../../base/collections.ts';
 import { toKafkaJSError } from '../common/error-types.ts';
+import { batchWithNumbers } from '../common/numeric-options.ts';
 import type { OffsetTable } from '../common/offset-table.ts';
 import type { Offsets } from '../types/common.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
@@ -145,8 +146,9 @@ export class Transactions {
     producer: NativeProducer,
     batch: ProducerBatch,
   ): Promise<RecordMetadata[]> {
-    this.given.check(batch);
-    return this.given.sender.sendBy(producer, batch, () => {
+    const converted = batchWithNumbers(batch, true);
+    this.given.check(converted);
+    return this.given.sender.sendBy(producer, converted, () => {
       if (own.phase === 'ended') throw ended();
     });
   }

@@ -1,6 +1,7 @@
 import type {
   ConnectEvent,
   DisconnectEvent,
+  InstrumentationEvent,
   PartitionMetadata,
   PartitionOffset,
   RemoveInstrumentationEventListener,
@@ -21,6 +22,7 @@ import type {
 import type { KafkaJSProtocolError } from './errors.ts';
 import type { GroupDescriptions, GroupOverview } from './groups.ts';
 import type { Logger } from './logging.ts';
+import type { IfUnion, Untyped } from './loose.ts';
 
 export interface AdminConfig {
   retry?: RetryOptions;
@@ -243,6 +245,11 @@ export type Admin = {
     timeout?: number;
   }): Promise<ListPartitionReassignmentsResponse>;
   logger(): Logger;
+  /** One listener for several events. */
+  on<E extends keyof AdminEventMap>(
+    eventName: E & IfUnion<E>,
+    listener: (event: InstrumentationEvent<Untyped>) => void,
+  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof AdminEventMap>(
     eventName: E,
     listener: (event: AdminEventMap[E]) => void,

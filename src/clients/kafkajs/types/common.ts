@@ -1,6 +1,8 @@
 /** Types shared by the kafkajs producer, consumer and admin client. Int64 values are strings. */
+
 import type { CompressionTypes, logLevel } from './constants.ts';
 import type { logCreator } from './logging.ts';
+import type { logLevel as LevelEnum, Untyped } from './loose.ts';
 import type { Mechanism, SASLOptions } from './sasl.ts';
 
 export interface RetryOptions {
@@ -17,6 +19,8 @@ export interface RetryOptions {
   restartOnFailure?: (error: Error) => Promise<boolean>;
 }
 
+export type ValueOf<T> = T[keyof T];
+
 export type BrokersFunction = () => string[] | Promise<string[]>;
 
 export interface ISocketFactoryArgs {
@@ -26,7 +30,7 @@ export interface ISocketFactoryArgs {
   onConnect: () => void;
 }
 
-export type ISocketFactory = (args: ISocketFactoryArgs) => object;
+export type ISocketFactory = (args: ISocketFactoryArgs) => Untyped;
 
 export interface KafkaConfig {
   brokers: string[] | BrokersFunction;
@@ -42,7 +46,7 @@ export interface KafkaConfig {
   retry?: RetryOptions;
   /** Creates every connection, including TLS if `ssl` is set. */
   socketFactory?: ISocketFactory;
-  logLevel?: logLevel;
+  logLevel?: logLevel | LevelEnum;
   logCreator?: logCreator;
 }
 
@@ -59,7 +63,7 @@ export interface Message {
   timestamp?: string;
 }
 
-interface MessageSetEntry {
+export interface MessageSetEntry {
   key: Buffer | null;
   value: Buffer | null;
   timestamp: string;
@@ -69,7 +73,7 @@ interface MessageSetEntry {
   headers?: never;
 }
 
-interface RecordBatchEntry {
+export interface RecordBatchEntry {
   key: Buffer | null;
   value: Buffer | null;
   timestamp: string;

@@ -18,6 +18,7 @@ import type {
 } from './common.ts';
 import type { GroupDescription } from './groups.ts';
 import type { Logger } from './logging.ts';
+import type { IfUnion, Untyped } from './loose.ts';
 
 export interface ConsumerConfig {
   groupId: string;
@@ -197,6 +198,7 @@ export interface BatchFacts {
   lastOffset: string;
 }
 
+export type IBatchProcessEvent = BatchFacts;
 export type ConsumerStartBatchProcessEvent = InstrumentationEvent<BatchFacts>;
 export type ConsumerEndBatchProcessEvent = InstrumentationEvent<BatchFacts & { duration: number }>;
 export type ConsumerCrashEvent = InstrumentationEvent<{ error: Error; groupId: string; restart: boolean }>;
@@ -241,6 +243,11 @@ export type Consumer = {
   pause(topics: Array<{ topic: string; partitions?: number[] }>): void;
   paused(): TopicPartitions[];
   resume(topics: Array<{ topic: string; partitions?: number[] }>): void;
+  /** One listener for several events. */
+  on<E extends keyof ConsumerEventMap>(
+    eventName: E & IfUnion<E>,
+    listener: (event: InstrumentationEvent<Untyped>) => void,
+  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof ConsumerEventMap>(
     eventName: E,
     listener: (event: ConsumerEventMap[E]) => void,

@@ -1,10 +1,12 @@
 /** Types for reading and replacing the kafkajs logger. */
+
 import type { logLevel } from './constants.ts';
+import type { logLevel as LevelEnum, Untyped } from './loose.ts';
 
 export interface LoggerEntryContent {
   readonly timestamp: string;
   readonly message: string;
-  [key: string]: unknown;
+  [key: string]: Untyped;
 }
 
 export interface LogEntry {
@@ -21,6 +23,6 @@ export type Logger = {
   error: (message: string, extra?: object) => void;
   warn: (message: string, extra?: object) => void;
   debug: (message: string, extra?: object) => void;
-  namespace: (namespace: string, logLevel?: logLevel) => Logger;
-  setLogLevel: (logLevel: logLevel) => void;
+  namespace: (namespace: string, logLevel?: logLevel | LevelEnum) => Logger;
+  setLogLevel: (logLevel: logLevel | LevelEnum) => void;
 };

@@ -1,6 +1,7 @@
 import type {
   ConnectEvent,
   DisconnectEvent,
+  InstrumentationEvent,
   Message,
   Offsets,
   PartitionMetadata,
@@ -12,6 +13,7 @@ import type {
 } from './common.ts';
 import type { CompressionTypes } from './constants.ts';
 import type { Logger } from './logging.ts';
+import type { CompressionTypes as CompressionEnum, IfUnion, Untyped } from './loose.ts';
 
 export interface PartitionerArgs {
   topic: string;
@@ -39,7 +41,7 @@ export interface ProducerRecord {
   messages: Message[];
   acks?: number;
   timeout?: number;
-  compression?: CompressionTypes;
+  compression?: CompressionTypes | CompressionEnum;
 }
 
 export interface TopicMessages {
@@ -50,7 +52,7 @@ export interface TopicMessages {
 export interface ProducerBatch {
   acks?: number;
   timeout?: number;
-  compression?: CompressionTypes;
+  compression?: CompressionTypes | CompressionEnum;
   topicMessages?: TopicMessages[];
 }
 
@@ -98,6 +100,11 @@ export type Producer = Sender & {
   disconnect(): Promise<void>;
   isIdempotent(): boolean;
   readonly events: ProducerEvents;
+  /** One listener for several events. */
+  on<E extends keyof ProducerEventMap>(
+    eventName: E & IfUnion<E>,
+    listener: (event: InstrumentationEvent<Untyped>) => void,
+  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof ProducerEventMap>(
     eventName: E,
     listener: (event: ProducerEventMap[E]) => void,

@@ -1,6 +1,6 @@
 import type { Logger } from './logging.ts';
 
-interface MechanismOptions {
+export interface SASLMechanismOptionsMap {
   plain: { username: string; password: string };
   'scram-sha-256': { username: string; password: string };
   'scram-sha-512': { username: string; password: string };
@@ -18,11 +18,18 @@ export interface OauthbearerProviderResponse {
   extensions?: Record<string, string> | undefined;
 }
 
-export type SASLMechanism = keyof MechanismOptions;
+export type SASLMechanism = keyof SASLMechanismOptionsMap;
 
 export type SASLOptions = {
-  [Name in SASLMechanism]: { mechanism: Name } & MechanismOptions[Name];
+  [Name in SASLMechanism]: { mechanism: Name } & SASLMechanismOptionsMap[Name];
 }[SASLMechanism];
+
+export type SASLMechanismOptions<T> = Extract<SASLOptions, { mechanism: T }>;
+
+export type SaslAuthenticationRequest = SaslAuthenticateArgs<unknown>['request'];
+export type SaslAuthenticationResponse<ParseResult> = NonNullable<
+  SaslAuthenticateArgs<ParseResult>['response']
+>;
 
 export type Authenticator = { authenticate: () => Promise<void> };
 
@@ -38,9 +45,11 @@ export type AuthenticationProviderArgs = {
   host: string;
   port: number;
   logger: Logger;
-  saslAuthenticate: <ParseResult>(
-    args: SaslAuthenticateArgs<ParseResult>,
-  ) => Promise<ParseResult | undefined>;
+  /** Overloaded, so that kafkajs's function, which resolves to `void` instead of `undefined`, is assignable. */
+  saslAuthenticate: {
+    <ParseResult>(args: Required<SaslAuthenticateArgs<ParseResult>>): Promise<ParseResult | undefined>;
+    <ParseResult>(args: SaslAuthenticateArgs<ParseResult>): Promise<ParseResult | undefined>;
+  };
 };
 
 export type Mechanism = {
