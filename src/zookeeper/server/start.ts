@@ -249,6 +249,9 @@ interface Started {
   stop(): Promise<void>;
 }
 
+/** Lets the clients that waited for a restart go before the snapshot. */
+const REPLAY_SNAPSHOT_DELAY_MS = 500;
+
 async function standalone({
   env,
   config,
@@ -268,7 +271,7 @@ async function standalone({
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));
   server.start();
-  storage.serving();
+  storage.serving(REPLAY_SNAPSHOT_DELAY_MS);
   events.record({ type: 'role-changed', cause: 'startup', role: 'standalone', leader: null, epoch: null });
   const stop = async (): Promise<void> => {
     const logged = server.stop();

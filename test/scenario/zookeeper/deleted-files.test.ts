@@ -38,6 +38,15 @@ describe('a standalone server', () => {
     assert.equal(countLogged(zk, 'was deleted'), 0);
   });
 
+  scenario('delays the snapshot after a replay, but not beyond its shutdown', async (zk) => {
+    await restart(zk);
+    const before = countLogged(zk, 'snapshot written');
+    await zk.sim.advance(200);
+    assert.equal(countLogged(zk, 'snapshot written'), before);
+    await zk.server(1).close();
+    assert.equal(countLogged(zk, 'snapshot written'), before + 1);
+  });
+
   for (const path of firstFiles)
     scenario(`loses nothing if ${path} is deleted during writes`, async (zk) => {
       const client = await zk.client(1);

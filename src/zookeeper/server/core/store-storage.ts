@@ -49,6 +49,7 @@ export class StoreStorage implements ServerStorage {
   private lastDeletedPath: string | undefined;
   /** Set while the server serves. */
   private deletionTimer: Timer | undefined;
+  private replaySnapshotTimer: Timer | undefined;
   private isCheckingFiles = false;
   private hasWarnedOfCheck = false;
 
@@ -78,8 +79,15 @@ export class StoreStorage implements ServerStorage {
    * Called when the server starts to serve, so that its whole tree is committed. Takes a snapshot after a replay, because
    * old logs would otherwise stay the only copy, and checks for deleted files until {@link quiesce}.
    */
-  serving(): void {
-    this.deletionTimer ??= this.options.env.timers.every(DELETION_CHECK_MS, () => void this.checkFiles());
+  serving(snapshotDelayMs = 0): void {
+    const { timers } = this.options.env;
+    this.deletionTimer ??= timers.every(DELETION_CHECK_MS, () => void this.checkFiles());
+    if (snapshotDelayMs === 0) this.snapshotAfterReplay();
+    else if (this.hasReplayed)
+      this.replaySnapshotTimer = timers.after(snapshotDelayMs, () => this.snapshotAfterReplay());
+  }
+
+  private snapshotAfterReplay(): void {
     // Recovery has already started a new log.
     if (this.hasReplayed && this.snapshot === undefined) this.takeSnapshot();
   }
@@ -95,6 +103,7 @@ export class StoreStorage implements ServerStorage {
 
   /** The last check, after the server has stopped. The tree must be valid. {@link close} waits for the snapshot. */
   async checkFilesAtShutdown(): Promise<void> {
+    if (this.replaySnapshotTimer !== undefined) this.snapshotAfterReplay();
     await this.quiesce();
     await this.noteLostFile();
     if (this.deletedUpTo === undefined) return;
@@ -192,6 +201,7 @@ export class StoreStorage implements ServerStorage {
    * Resolves when no snapshot is being written, so that the tree can be replaced. No appends may be pending.
    */
   async quiesce(): Promise<void> {
+    this.replaySnapshotTimer?.cancel();
     this.deletionTimer?.cancel();
     this.deletionTimer = undefined;
     this.options.store.awaitNothing();
