@@ -328,4 +328,10 @@ export const regressions: readonly Regression[] = [
     story:
       'a fetch above the offsets that the consumer may read did not wait, so it was repeated in a busy loop',
   },
+  {
+    system: 'clients-kafkajs-consumer',
+    seed: 7_310_011,
+    steps: 1500,
+    story: 'two partitions with oversized batches took turns, which was reported as starvation',
+  },
 ];

@@ -240,7 +240,9 @@ class GroupRun implements ProgramRun {
           if (this.model.logOf(place) === undefined) continue;
           const count = getOrPut(overtakes, key, () => 0) + 1;
           overtakes.set(key, count);
-          if (count > MAX_OVERTAKES)
+          // A response has at most one batch above the size limit (KIP-74), so each third partition that has had
+          // its turn may have cost one more fetch.
+          if (count > MAX_OVERTAKES + overtakes.size - 1)
             world.violate(
               'no partition starves',
               `${process.name} got ${count} batches of ${key} and none of ${other}`,
