@@ -334,7 +334,7 @@ export class CompatConsumer implements Consumer {
   }
 
   #warnOfHandlers(runner: Runner): void {
-    if (runner.active.size === 0) return;
+    if (runner.active.size === 0 || !this.settings.calls.isAnyRunning) return;
     this.log.warn(
       'consumer#stop is waiting for a handler to return. If the handler waits for other code that awaits stop(), this is a deadlock: await stop() in the handler itself',
       { groupId: this.settings.groupId },

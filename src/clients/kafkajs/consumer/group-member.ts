@@ -121,7 +121,7 @@ export class GroupMember implements MembershipHost {
   /** kafkajs has one loop per broker, and each sends heartbeats unless it waits for a handler. */
   get isWaiting(): boolean {
     const { active } = this.owner;
-    if (active.size === 0) return true;
+    if (active.size === 0 || !this.settings.calls.isAnyRunning) return true;
     const { metadata } = this.cluster;
     const blocking =
       active.size < this.run.concurrency

@@ -19,11 +19,17 @@ const current = new CallStorage<HandlerCall>();
 export class HandlerCalls {
   private readonly timers: Timers;
   private readonly onBlocked: () => void;
+  private readonly calls = new Set<HandlerCall>();
 
   /** `onBlocked` is called before a wait ends early. */
   constructor(timers: Timers, onBlocked: () => void) {
     this.timers = timers;
     this.onBlocked = onBlocked;
+  }
+
+  /** Whether a handler has yet to return. A batch can also be active because it waits for a commit. */
+  get isAnyRunning(): boolean {
+    return [...this.calls].some(({ state }) => state !== 'ended');
   }
 
   /**
@@ -32,11 +38,13 @@ export class HandlerCalls {
    */
   async within(work: (call: HandlerCall) => Promise<void>): Promise<void> {
     const call: HandlerCall = { owner: this, state: 'ended' };
+    this.calls.add(call);
     current.hold();
     try {
       await current.run(call, work, call);
     } finally {
       current.release();
+      this.calls.delete(call);
     }
   }
 

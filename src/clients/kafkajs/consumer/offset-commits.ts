@@ -30,8 +30,8 @@ interface CommitSource {
   readonly isStopping: boolean;
 }
 
-/** An unreachable coordinator must not delay `stop` for long. */
-const ATTEMPTS_WHILE_STOPPING = 3;
+/** During `stop`, commits outlast a move of the coordinator, but not an outage. */
+const RETRY_WHILE_STOPPING_MS = 4000;
 
 /** kafkajs's rules for resolved offsets and commits. A partition's resolved offset is its `consumed`. */
 export class OffsetCommits {
@@ -50,6 +50,8 @@ export class OffsetCommits {
   /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves or has a batch. */
   private readonly overridden = new WeakMap<AssignedPartition, number>();
   private lastCommitMs: number;
+  /** The start of the first commit that has failed during `stop`, since the last successful one. */
+  private failingSinceMs: number | undefined;
 
   constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
     this.settings = settings;
@@ -207,21 +209,19 @@ export class OffsetCommits {
   private async send(topics: readonly OffsetsToCommit[], isExhausted?: Commit['isExhausted']): Promise<void> {
     const { env, counts, instrumentation, groupId } = this.settings;
     const { subscription, membership, offsets } = this.member;
+    const startMs = env.clock.monotonicMs();
     const commits = new Map<string, Commit & { readonly owned: AssignedPartition | undefined }>();
     for (const { topic, partitions } of topics) {
       for (const { partition, offset, metadata = null } of partitions) {
         const place = { topic, partition: Number(partition) };
         const owned = subscription.find(place);
-        let attempts = 0;
-        const isValid = (): boolean =>
-          (owned === undefined || !(owned.gone || membership.isLost)) &&
-          (++attempts <= ATTEMPTS_WHILE_STOPPING || !this.member.isStopping);
+        const isValid = (): boolean => owned === undefined || !(owned.gone || membership.isLost);
         commits.set(`${topic}-${place.partition}`, {
           offset: Number(offset),
           metadata,
           owned,
           isValid,
-          isExhausted,
+          isExhausted: (failures) => this.delaysStop(startMs) || isExhausted?.(failures) === true,
           topicId: owned?.topicIdOf(Number(offset)),
           respondedAtMs: owned?.respondedAtMs,
           ...place,
@@ -232,6 +232,7 @@ export class OffsetCommits {
       const stored = await offsets
         .commit(commits)
         .catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
+      this.failingSinceMs = undefined;
       counts.commits++;
       for (const { owned, offset } of stored) if (owned !== undefined) this.setCommitted(owned, offset);
       const { memberId, generationId: groupGenerationId } = membership.identity;
@@ -243,6 +244,13 @@ export class OffsetCommits {
       });
     }
     this.lastCommitMs = env.clock.monotonicMs();
+  }
+
+  /** Records a failed attempt of a commit. Returns whether `stop` should not wait for another. */
+  private delaysStop(startMs: number): boolean {
+    if (!this.member.isStopping) return false;
+    this.failingSinceMs ??= startMs;
+    return this.settings.env.clock.monotonicMs() - this.failingSinceMs >= RETRY_WHILE_STOPPING_MS;
   }
 
   /** The offset that a transaction has sent need not be committed again. */
