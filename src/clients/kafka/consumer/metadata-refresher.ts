@@ -7,6 +7,9 @@ import { BrokerError, isRetriable, withTopic } from '../common/kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import type { Subscription } from './state/subscription.ts';
 
+/** A topic that is being created is unknown for a moment. */
+const WARN_OF_MISSING_AFTER_MS = 3000;
+
 interface RefresherOptions {
   readonly allowAutoCreateTopics: boolean;
   readonly excludeInternalTopics: boolean;
@@ -29,6 +32,8 @@ export class MetadataRefresher {
   private again = false;
   /** Refreshes in a row after which something was still missing. */
   private misses = 0;
+  /** When to warn of each subscribed topic that does not exist. Infinite after the warning. */
+  private warnAtMs = new Map<string, number>();
 
   constructor(cluster: Cluster, subscription: Subscription, options: RefresherOptions) {
     this.cluster = cluster;
@@ -58,6 +63,22 @@ export class MetadataRefresher {
     const { topics } = this.cluster.metadata;
     for (const topic of this.subscription.topicsToKnow) if (!topics.has(topic)) return true;
     return false;
+  }
+
+  private warnOfMissingTopics(): void {
+    const { env, metadata } = this.cluster;
+    const nowMs = env.clock.monotonicMs();
+    const before = this.warnAtMs;
+    this.warnAtMs = new Map();
+    for (const topic of this.subscription.topics) {
+      if (metadata.topicErrors.get(topic) !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
+      const atMs = before.get(topic) ?? nowMs + WARN_OF_MISSING_AFTER_MS;
+      this.warnAtMs.set(topic, nowMs < atMs ? atMs : Number.POSITIVE_INFINITY);
+      if (nowMs >= atMs)
+        env.log.warn(
+          `topic ${topic} does not exist, and the consumer waits for it: create it, or check its name`,
+        );
+    }
   }
 
   private async run(): Promise<void> {
@@ -95,6 +116,7 @@ export class MetadataRefresher {
       }
       subscription.matchPattern(metadata, this.options.excludeInternalTopics);
       cluster.missingLeaders.check([...subscription.partitions].filter(({ paused }) => !paused));
+      this.warnOfMissingTopics();
       this.options.refreshed();
     } catch (error) {
       if (cluster.isClosed) return;

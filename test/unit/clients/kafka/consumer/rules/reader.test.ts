@@ -246,6 +246,16 @@ describe("a consumer's metadata refresh", () => {
     }
   }
 
+  it('warns once of a topic that stays missing', async () => {
+    const bed = new RefresherBed(['t', 'missing']);
+    bed.refresher.refresh();
+    await bed.advance(2000);
+    assert.equal(bed.warnings.length, 0);
+    for (let count = 0; count < 20; count++) await bed.advance(1000);
+    assert.equal(bed.warnings.length, 1);
+    assert.match(`${bed.warnings}`, /topic missing does not exist/);
+  });
+
   for (const [topics, lookups] of [
     [['t'], ['t', 't']],
     [/t/, ['all', 'all']],
