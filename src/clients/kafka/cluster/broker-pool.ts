@@ -15,9 +15,9 @@ import type { ConnectionTroubles } from './connection-troubles.ts';
 
 /**
  * Requests on one channel share a connection. Coordinator requests have their own, so that heartbeats do not
- * queue behind long-polling fetches.
+ * queue behind long-polling fetches. Fetches with a long wait have their own too, so that lookups do not.
  */
-export type Channel = 'data' | 'coordinator';
+export type Channel = 'data' | 'coordinator' | 'fetch';
 
 /** A connection and the API versions that its broker supports. */
 export interface OpenConnection {
@@ -107,6 +107,14 @@ export class BrokerPool {
   isBackingOff(node: BrokerNode): boolean {
     const slot = this.slots.get(`data ${node.id}`);
     return slot !== undefined && slot.failures > 0 && slot.nextAttemptMs > this.env.clock.monotonicMs();
+  }
+
+  /** Closes one connection, and returns whether it was open. */
+  disconnect(nodeId: number, channel: Channel): boolean {
+    const connection = this.slots.get(`${channel} ${nodeId}`)?.open?.connection;
+    if (connection?.isOpen !== true) return false;
+    connection.close();
+    return true;
   }
 
   close(): void {

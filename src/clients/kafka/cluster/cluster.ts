@@ -370,6 +370,11 @@ export class Cluster {
     return this.connect(nodeId, channel);
   }
 
+  /** @internal Closes one connection, and returns whether it was open. Its requests in flight reject. */
+  disconnect(nodeId: number, channel: Channel): boolean {
+    return this.pool.disconnect(nodeId, channel);
+  }
+
   /** Rejects with a {@link NetworkError} of kind `unsupported` when the brokers do not serve a request at all. */
   async requireServed(request: Message): Promise<void> {
     const { versions } = await this.connect(undefined, 'data');

@@ -53,7 +53,7 @@ export class Positions {
         this.context.drive(partition.notBeforeMs - nowMs);
         continue;
       }
-      this.followLeader(partition);
+      partition.followLeader(cluster.metadata);
       if (partition.outOfRange && partition.bufferedBytes === 0) this.leaveRange(partition);
       if (partition.isSought && partition.recheck !== undefined) this.endRecheck(partition);
       const needsOffset =
@@ -115,17 +115,6 @@ export class Positions {
       'the topic was deleted and recreated',
       () => partition.gone || partition.paused || !partition.needsSeek,
     );
-  }
-
-  /**
-   * Validates the position after a leader change: the new leader may lack records of the old one (KIP-320).
-   */
-  private followLeader(partition: AssignedPartition): void {
-    if (partition.phase !== 'fetching') return;
-    const { leaderEpoch } = partition.locate(this.context.cluster.metadata);
-    if (leaderEpoch === undefined || leaderEpoch === partition.leaderEpoch) return;
-    if (partition.fetchEpoch >= 0 && leaderEpoch >= 0) partition.phase = 'validating';
-    else partition.leaderEpoch = leaderEpoch;
   }
 
   private async run(

@@ -1,18 +1,18 @@
 import { getOrPut } from '../../../../base/collections.ts';
 import { MalformedError } from '../../../../base/malformed-error.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
-import {
-  FetchSessionHandler,
-  type SessionRequest,
-  type WantedPartition,
-} from '../../../../wire/kafka/fetch-session-handler.ts';
+import { FetchSessionHandler, type SessionRequest } from '../../../../wire/kafka/fetch-session-handler.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import { batchesIn } from '../../../../wire/kafka/records/batch.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
+import type { Channel } from '../../cluster/broker-pool.ts';
 import { BrokerError, isRetriable, KafkaError, withTopic } from '../../common/kafka-error.ts';
+import { NetworkError } from '../../network/network-error.ts';
 import type { AssignedPartition, FetchedChunk } from '../state/assigned-partition.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import { backOff } from '../state/partition-backoff.ts';
+import { EmptyFetches } from './empty-fetches.ts';
+import { isStale, MAX_BLOCKING_MS, PendingFetch, type RequestedPartition } from './pending-fetch.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
 /** The last version that identifies topics by name. */
@@ -24,12 +24,6 @@ const FIRST_VERSION = 4;
 
 type FetchResponseData = Infer<typeof FetchResponse>;
 type PartitionResponse = FetchResponseData['responses'][number]['partitions'][number];
-
-/** A partition in a fetch request, with its state when the request was sent. */
-interface RequestedPartition extends WantedPartition {
-  readonly assigned: AssignedPartition;
-  readonly jumps: number;
-}
 
 interface PartitionResult {
   /** Undefined if the partition was assigned after the request. */
@@ -85,7 +79,11 @@ export class Fetcher {
   private readonly context: ConsumerContext;
   private readonly hooks: FetchHooks | undefined;
   private readonly sessions = new Map<number, FetchSessionHandler>();
-  private readonly busy = new Set<number>();
+  private readonly busy = new Map<number, PendingFetch>();
+  private readonly channel: Channel;
+  /** The brokers whose last fetch was canceled. The next is too short to be canceled, which guarantees progress. */
+  private readonly canceled = new Set<number>();
+  private readonly emptyFetches: EmptyFetches;
   private readonly notBeforeMs = new Map<number, number>();
   /** The reduced fetch wait for each broker whose fetch omits a held partition. */
   private readonly shortWaitsMs = new Map<number, number>();
@@ -101,6 +99,8 @@ export class Fetcher {
   constructor(context: ConsumerContext, hooks?: FetchHooks) {
     this.context = context;
     this.hooks = hooks;
+    this.emptyFetches = new EmptyFetches(context);
+    this.channel = context.settings.fetchMaxWaitMs > MAX_BLOCKING_MS ? 'fetch' : 'data';
   }
 
   /** Sends a fetch to every broker that has fetchable partitions. */
@@ -162,13 +162,14 @@ export class Fetcher {
       this.context.drive();
   }
 
-  /** Closes the fetch sessions. */
+  /** Closes the fetch sessions, and cancels long fetches, which would delay the client's next fetcher. */
   async close(): Promise<void> {
     const open = [...this.sessions].filter(([nodeId]) => !this.busy.has(nodeId));
+    for (const nodeId of this.busy.keys()) this.cancel(nodeId);
     await Promise.allSettled(
       open.map(async ([nodeId, session]) => {
         const last = session.close();
-        if (last !== undefined) await this.send(nodeId, last, session.usesTopicIds);
+        if (last !== undefined) await this.send(nodeId, last, session.usesTopicIds, this.maxWaitOf(nodeId));
       }),
     );
   }
@@ -211,7 +212,14 @@ export class Fetcher {
       waitingBytes += partition.bufferedBytes;
       if (partition.phase !== 'fetching' || partition.outOfRange || partition.needsSeek) continue;
       const nodeId = this.replicaToRead(partition, nowMs);
-      if (nodeId === undefined || this.busy.has(nodeId)) continue;
+      if (nodeId === undefined) continue;
+      const pending = this.busy.get(nodeId);
+      if (pending !== undefined) {
+        const delayMs = pending.cancelInMs(partition, nowMs);
+        if (delayMs === 0) this.cancel(nodeId);
+        else if (delayMs !== undefined) this.context.drive(delayMs);
+        continue;
+      }
       const notBeforeMs = Math.max(partition.notBeforeMs, this.notBeforeMs.get(nodeId) ?? 0);
       if (notBeforeMs > nowMs) {
         this.context.drive(notBeforeMs - nowMs);
@@ -228,6 +236,18 @@ export class Fetcher {
     if (waitingBytes >= settings.fetchMaxBytes) keepAwaited(byNode);
     if (byNode.size > 0 && pausedBytes >= settings.fetchMaxBytes) this.forgetPaused();
     return byNode;
+  }
+
+  private cancel(nodeId: number): void {
+    if (this.channel !== 'fetch') return;
+    if (this.context.cluster.disconnect(nodeId, 'fetch')) this.canceled.add(nodeId);
+    // The fetch is still waiting for its connection.
+    else this.context.drive(MAX_BLOCKING_MS);
+  }
+
+  private maxWaitOf(nodeId: number): number {
+    const waitMs = this.shortWaitsMs.get(nodeId) ?? this.context.settings.fetchMaxWaitMs;
+    return this.canceled.has(nodeId) ? Math.min(waitMs, MAX_BLOCKING_MS) : waitMs;
   }
 
   /** The longer a partition's buffered data has lasted, the longer a fetch without it may wait. */
@@ -262,22 +282,27 @@ export class Fetcher {
     const requested = partitions.map((partition) => this.wanted(partition));
     // A broker fills its response in the order of the request. It rotates that order only within a fetch session.
     const request = session.next(requested, true, byLastFetch);
-    this.busy.add(nodeId);
     const startMs = clock.monotonicMs();
+    const maxWaitMs = this.maxWaitOf(nodeId);
+    this.canceled.delete(nodeId);
+    const pending = new PendingFetch(requested, startMs, maxWaitMs);
+    this.busy.set(nodeId, pending);
     this.hooks?.started(nodeId);
     try {
-      const { response, version } = await this.send(nodeId, request, session.usesTopicIds);
+      const { response, version } = await this.send(nodeId, request, session.usesTopicIds, maxWaitMs);
       metrics.fetched(0, clock.monotonicMs() - startMs);
       if (response.throttleTimeMs > 0) this.backOffFrom(nodeId, response.throttleTimeMs);
       if (session.handleResponse(response)) {
         this.handleResponse(response, version, requested, startMs);
+        const backoffMs = this.emptyFetches.backoffMs(nodeId, pending, response);
+        if (backoffMs > response.throttleTimeMs) this.backOffFrom(nodeId, backoffMs);
       } else {
         if (STALE_METADATA_ERRORS.has(response.errorCode)) this.context.refreshMetadata();
         this.backOffFrom(nodeId, cluster.settings.retryBackoffMs);
       }
     } catch (error) {
       session.handleError();
-      this.requestFailed(nodeId, error);
+      if (!this.canceled.has(nodeId)) this.requestFailed(nodeId, error);
     } finally {
       this.busy.delete(nodeId);
       this.hooks?.ended(nodeId);
@@ -301,13 +326,13 @@ export class Fetcher {
     };
   }
 
-  private send(nodeId: number, request: SessionRequest, byId: boolean) {
+  private send(nodeId: number, request: SessionRequest, byId: boolean, maxWaitMs: number) {
     const { cluster, settings } = this.context;
     return cluster.ask(
       nodeId,
       API,
       {
-        maxWaitMs: this.shortWaitsMs.get(nodeId) ?? settings.fetchMaxWaitMs,
+        maxWaitMs,
         minBytes: settings.fetchMinBytes,
         maxBytes: settings.fetchMaxBytes,
         isolationLevel: settings.isolationLevel === 'read_committed' ? 1 : 0,
@@ -316,6 +341,7 @@ export class Fetcher {
       },
       {
         timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
+        channel: this.channel,
         // A prefetch does not keep the process alive; a pending read does.
         inBackground: true,
         versions: { min: FIRST_VERSION, max: byId ? FetchRequest.versions.max : LAST_BY_NAME },
@@ -331,6 +357,9 @@ export class Fetcher {
       this.context.fail(error);
       return;
     }
+    // The metadata request must not wait for the same frozen broker on its other connection.
+    if (this.channel === 'fetch' && error instanceof NetworkError && error.kind === 'timed-out')
+      cluster.disconnect(nodeId, 'data');
     for (const partition of this.context.subscription.partitions) {
       if (partition.preferredReplica?.nodeId === nodeId) partition.preferredReplica = undefined;
     }
@@ -497,21 +526,6 @@ export class Fetcher {
       );
     }
   }
-}
-
-/**
- * Whether a response no longer applies: the partition was revoked, its position was changed, or another broker has returned
- * its records meanwhile. A response from before a leader change is stale too: an unclean leader may lack its records, and
- * the validation of the position does not cover them.
- */
-function isStale({
-  assigned: partition,
-  jumps,
-  fetchOffset,
-  currentLeaderEpoch,
-}: RequestedPartition): boolean {
-  if (partition.phase === 'validating' || partition.leaderEpoch !== currentLeaderEpoch) return true;
-  return partition.gone || partition.jumps !== jumps || partition.fetchOffset !== fetchOffset;
 }
 
 function hasDeliverableRecords({ gone, isWithheld, chunks }: AssignedPartition): boolean {

@@ -107,7 +107,7 @@ export class AssignedPartition implements TopicPartition {
   preferredReplica: { readonly nodeId: number; readonly untilMs: number } | undefined;
   /** The end of the backoff after a failure, on the monotonic clock. */
   notBeforeMs = 0;
-  /** Failed requests since the last successful fetch. */
+  /** Failed requests since the last successful fetch or leader change. */
   failures = 0;
   /** `fetchOffset` is out of range. The position is reset after the buffered records have been delivered. */
   outOfRange = false;
@@ -145,6 +145,19 @@ export class AssignedPartition implements TopicPartition {
       leaderEpoch: metadata.partition(this.topic, this.partition)?.leaderEpoch,
     };
     return this.location;
+  }
+
+  /**
+   * Starts to validate the position after a leader change: the new leader may lack records of the old one (KIP-320).
+   * The old leader's failures do not count for the new one.
+   */
+  followLeader(metadata: ClusterMetadata): void {
+    if (this.phase !== 'fetching') return;
+    const { leaderEpoch } = this.locate(metadata);
+    if (leaderEpoch === undefined || leaderEpoch === this.leaderEpoch) return;
+    if (this.leaderEpoch >= 0) this.failures = 0;
+    if (this.fetchEpoch >= 0 && leaderEpoch >= 0) this.phase = 'validating';
+    else this.leaderEpoch = leaderEpoch;
   }
 
   /** Sets a new topic id. Returns whether it replaces another. */
