@@ -47,6 +47,8 @@ export interface ConsumerSettings extends ConsumerDependencies {
   };
   /** By topic: whether to start at the beginning if the group has no committed offset. */
   readonly fromBeginning: ReadonlyMap<string, boolean>;
+  /** Members of earlier runs that could not leave the group. */
+  readonly staleMemberIds: Set<string>;
   readonly counts: ClientMetrics;
   readonly traces: ConsumerTraces;
   readonly calls: HandlerCalls;

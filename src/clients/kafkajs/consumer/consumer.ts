@@ -433,6 +433,7 @@ function consumerSettings(
       allowAutoCreateTopics: config.allowAutoTopicCreation ?? true,
     },
     fromBeginning,
+    staleMemberIds: new Set(),
     counts: new ClientMetrics(),
     traces: new ConsumerTraces(deps.cluster.options.config.clientId ?? DEFAULT_CLIENT_ID, groupId),
     ...deps,

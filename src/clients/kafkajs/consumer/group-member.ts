@@ -84,6 +84,7 @@ export class GroupMember implements MembershipHost {
     const membership = new ClassicMembership(cluster, options, this, {
       rebalanceTimeoutMs,
       assignment: this.assigner,
+      staleMemberIds: settings.staleMemberIds,
       onHeartbeat: () => this.heartbeatSucceeded(),
       onRetry: () => owner.coordinatorFailed(),
       onPollTimeout: () =>

@@ -27,9 +27,12 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
     idleRequestsPerSecond: (value, other) => value > other + 0.25,
   },
   observe: (cell, side, seed) => observe(cell, side, seed) as Promise<Observed>,
-  tradeOff(_cell, measure, { theirs, side }) {
+  tradeOff(cell, measure, { theirs, side }) {
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsMessage)
       return 'kafkajs abandons the pending message';
+    const isNativeConsumer = cell.api === 'native' && cell.client === 'consumer';
+    if (side === PEER && isNativeConsumer && cell.event === 'shutdown in an outage')
+      return 'kafkajs abandons the commit, which close() retries for its timeoutMs';
     return undefined;
   },
 });

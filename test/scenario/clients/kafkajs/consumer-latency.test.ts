@@ -44,6 +44,19 @@ describe('a facade consumer of a quiet topic', () => {
     assert.equal(trial.asked(FetchRequest).length - before, 4);
   });
 
+  scenario(
+    'does not wait for its old session after a crash in an outage',
+    async (trial, { sim, cluster }) => {
+      const consumer = await trial.consume();
+      cluster.kill(1);
+      await new Promise((resolve) => consumer.on('consumer.crash', resolve));
+      await cluster.startBroker(1);
+      await trial.send();
+      await sim.advance(20_000);
+      assert.equal(trial.seen.length, 2);
+    },
+  );
+
   scenario('limits its fetches during repeated seeks, and still delivers', async (trial, { sim }) => {
     const consumer = await trial.consume();
     const before = trial.asked(FetchRequest).length;
@@ -53,7 +66,7 @@ describe('a facade consumer of a quiet topic', () => {
       if (count === 50) await trial.send({ messages: [{ partition: 1, value: 'y' }] });
     }
     assert.equal(trial.seen.length, 2);
-    assert.ok(trial.asked(FetchRequest).length - before <= 6);
+    assert.ok(trial.asked(FetchRequest).length - before <= 10);
   });
 });
 

@@ -25,6 +25,8 @@ export interface ClassicHooks {
   /** Without hooks this is `maxPollIntervalMs`. */
   readonly rebalanceTimeoutMs: number;
   readonly assignment: CustomAssignment;
+  /** The consumer's earlier members that could not leave the group. Shared by its successive memberships. */
+  readonly staleMemberIds?: Set<string>;
   /** A heartbeat has succeeded. */
   onHeartbeat(): void;
   /** A join or a heartbeat has failed and will be retried. */

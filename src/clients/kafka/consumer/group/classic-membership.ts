@@ -258,12 +258,14 @@ export class ClassicMembership implements GroupMembership {
 
   /** Returns undefined if the join must be repeated with the assigned member id. */
   private async joinOnce(attempt: number, reason: string): Promise<MemberAssignment | undefined> {
+    // The join would otherwise wait for their session timeout.
+    for (const memberId of this.hooks?.staleMemberIds ?? []) {
+      await this.leaveBeforeJoin({ ...this.identity, memberId }, 'the consumer has restarted');
+      this.hooks?.staleMemberIds?.delete(memberId);
+      if (attempt !== this.attempt) return undefined;
+    }
     if (this.leavesBeforeJoin) {
-      await this.requests
-        .leave(this.identity, reason, this.options.sessionTimeoutMs)
-        .catch((error: unknown) => {
-          if (isRetriable(error)) throw error;
-        });
+      await this.leaveBeforeJoin(this.identity, reason);
       this.leavesBeforeJoin = false;
       this.forgetMember();
       if (attempt !== this.attempt) return undefined;
@@ -300,6 +302,13 @@ export class ClassicMembership implements GroupMembership {
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
     if (attempt === this.attempt) this.tenure.confirm(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
     return custom?.readAssignment(bytes, response) ?? readAssignment(bytes, this.options.groupId);
+  }
+
+  /** Other errors than retriable ones mean that the member is gone, or recur in the join. */
+  private leaveBeforeJoin(identity: GroupMetadata, reason: string): Promise<void> {
+    return this.requests.leave(identity, reason, this.options.sessionTimeoutMs).catch((error: unknown) => {
+      if (isRetriable(error)) throw error;
+    });
   }
 
   private protocols(): JoinOptions['protocols'] {
@@ -445,6 +454,7 @@ export class ClassicMembership implements GroupMembership {
     try {
       await this.requests.leave(identity, reason, this.options.sessionTimeoutMs);
     } catch (error) {
+      if (isRetriable(error)) this.hooks?.staleMemberIds?.add(identity.memberId);
       this.cluster.env.log.info(`could not leave group ${identity.groupId}: ${String(error)}`);
     }
   }
