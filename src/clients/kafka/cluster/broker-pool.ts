@@ -103,6 +103,11 @@ export class BrokerPool {
     return open?.connection.isOpen === true ? open.connection.requestsInFlight : undefined;
   }
 
+  /** Whether `open` is the data connection of a broker. */
+  isConnectionTo(node: BrokerNode, open: OpenConnection): boolean {
+    return this.slots.get(`data ${node.id}`)?.open === open;
+  }
+
   /** Whether the last attempts to connect have failed and it is too early for another. */
   isBackingOff(node: BrokerNode): boolean {
     const slot = this.slots.get(`data ${node.id}`);

@@ -24,6 +24,7 @@ import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
 import { type ConnectCandidate, firstReachable } from './first-reachable.ts';
+import { hedged } from './hedged-request.ts';
 import { metadataAfter } from './metadata-after.ts';
 import { MissingLeaders } from './missing-leaders.ts';
 
@@ -64,6 +65,8 @@ export interface RequestOptions {
   readonly channel?: Channel;
   /** Lets the process exit before the response arrives. Default false. */
   readonly inBackground?: boolean;
+  /** With the target `any`, also asks a second broker if the response is late. Default false. */
+  readonly isHedged?: boolean;
 }
 
 export interface RetryOptions {
@@ -210,6 +213,7 @@ export class Cluster {
         topics: topics === null ? (version === 0 ? [] : null) : topics.map((name) => ({ name })),
         ...(version >= 4 ? { allowAutoTopicCreation } : {}),
       }),
+      { isHedged: true },
     );
     this.troubles.responded(response.brokers);
     throwIfError(response.errorCode, 'metadata of the cluster');
@@ -336,16 +340,26 @@ export class Cluster {
     const channel = options.channel ?? (typeof target === 'object' ? 'coordinator' : 'data');
     try {
       const connecting = this.connectWithTimeout(nodeId, channel, timeoutMs);
-      const { connection, versions } = await unlessAborted(connecting, signal);
-      const version = versions.highest(messages.request, options.versions);
+      const open = await unlessAborted(connecting, signal);
+      const version = open.versions.highest(messages.request, options.versions);
       const draft = typeof body === 'function' ? (body as (version: number) => Draft<Q>)(version) : body;
-      const result = connection.request(
+      const result = open.connection.request(
         messages,
         version,
         draft,
         timeoutMs === undefined ? { inBackground } : { timeoutMs, inBackground },
       );
-      return { response: await unlessAborted(result, signal), version, nodeId };
+      if (target !== 'any' || options.isHedged !== true)
+        return { response: await unlessAborted(result, signal), version, nodeId };
+      const first = unlessAborted(result, signal).then((response) => ({ response, version, nodeId }));
+      const askAgain = (id: number) => this.ask(id, messages, body, options);
+      return await hedged(first, {
+        env: this.env,
+        pool: this.pool,
+        brokers: this.known.brokers,
+        open,
+        askAgain,
+      });
     } catch (error) {
       if (error instanceof UnsupportedVersionError) throw new NetworkError('unsupported', error.message);
       if (typeof target === 'object' && isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
@@ -410,7 +424,10 @@ export class Cluster {
         if (version >= 4) return { keyType, coordinatorKeys: [key] };
         return version >= 1 ? { key, keyType } : { key };
       },
-      { versions: { min: coordinator === 'group' ? 0 : 1, max: FindCoordinatorRequest.versions.max } },
+      {
+        versions: { min: coordinator === 'group' ? 0 : 1, max: FindCoordinatorRequest.versions.max },
+        isHedged: true,
+      },
     );
     const found = response.coordinators[0] ?? response;
     throwIfError(found.errorCode, `the ${coordinator} coordinator of ${key}`, found.errorMessage);

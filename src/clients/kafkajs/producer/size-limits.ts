@@ -83,6 +83,7 @@ export class SizeLimits {
             { resourceType: ConfigResourceTypes.TOPIC, resourceName: topic, configurationKeys: [SETTING] },
           ],
         },
+        { isHedged: true },
       );
       for (const { errorCode } of results) throwIfError(errorCode, `topic ${topic}`);
       const value = results[0]?.configs.find(({ name }) => name === SETTING)?.value;
