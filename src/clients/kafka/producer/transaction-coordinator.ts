@@ -74,6 +74,7 @@ interface CoordinatorOptions {
   readonly cluster: Cluster;
   readonly state: TransactionState;
   readonly transactionTimeoutMs: number;
+  readonly allowAutoTopicCreation: boolean;
   readonly pace?: ProducerPace | undefined;
 }
 
@@ -155,11 +156,14 @@ export class TransactionCoordinator {
       const failed = response.resultsByTopicV3AndBelow
         .flatMap(({ name, resultsByPartition }) =>
           resultsByPartition.map(({ partitionIndex, partitionErrorCode }) => ({
+            topic: name,
             errorCode: partitionErrorCode,
             what: `${name}-${partitionIndex}`,
           })),
         )
         .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
+      const unknown = failed.filter(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+      this.autoCreate(new Set(unknown.map(({ topic }) => topic)));
       // OPERATION_NOT_ATTEMPTED only follows from another partition's error, so prefer that one.
       const first =
         failed.find(({ errorCode }) => errorCode !== ErrorCode.OPERATION_NOT_ATTEMPTED) ?? failed[0];
@@ -262,6 +266,15 @@ export class TransactionCoordinator {
       return { errorCode: ErrorCode.NONE, what };
     });
     return next;
+  }
+
+  /** Only a Metadata request recreates a deleted topic, and the sender makes none while it knows a leader. */
+  private autoCreate(topics: ReadonlySet<string>): void {
+    const { env, cluster, allowAutoTopicCreation } = this.options;
+    if (topics.size === 0 || !allowAutoTopicCreation) return;
+    cluster
+      .askMetadata([...topics], true)
+      .catch((error: unknown) => env.log.debug('metadata refresh failed', { error }));
   }
 
   /** `attempt` resolves to undefined if it has sent nothing, because the request is no longer needed. */

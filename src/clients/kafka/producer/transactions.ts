@@ -73,6 +73,7 @@ export class Transactions {
       state: this.state,
       transactionTimeoutMs,
       pace,
+      allowAutoTopicCreation: settings.allowAutoTopicCreation,
     });
   }
 
