@@ -383,10 +383,15 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const flushed = this.finish();
     if (timeoutMs === undefined) await flushed;
     else await this.within(timeoutMs, flushed);
+    this.closeNow('the producer was closed before the record was acknowledged');
+  }
+
+  /** Closes the connections, and fails the pending records with this message. */
+  protected closeNow(message: string): void {
     this.metadataTimer.cancel();
     this.transactions?.close();
     this.sender.close();
-    const error = new KafkaError('CLOSED', 'the producer was closed before the record was acknowledged');
+    const error = new KafkaError('CLOSED', message);
     this.serializing.fail(error);
     this.admission.fail(error);
     this.accumulator.abort(error, 'all');

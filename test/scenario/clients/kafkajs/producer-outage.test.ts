@@ -47,6 +47,69 @@ describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }
     await sent;
   });
 
+  for (const kind of ['a send', 'the first send to a topic', 'a send in a transaction']) {
+    scenario(`disconnect rejects ${kind} after 5 s without a broker`, ['c'], async (t) => {
+      const isTransaction = kind === 'a send in a transaction';
+      const producer = await t.producer(isTransaction ? { transactionalId: t.name } : { idempotent: true });
+      const sender = isTransaction ? await producer.transaction() : producer;
+      await sender.send({ ...record(t, 'a'), topic: 'other' });
+      await during(t, async () => {
+        const topic = kind === 'the first send to a topic' ? t.name : 'other';
+        const rejected = assert.rejects(sender.send({ ...record(t, 'b'), topic }));
+        const startMs = t.world.sim.nowMs;
+        await Promise.all([producer.disconnect(), rejected]);
+        const ms = t.world.sim.nowMs - startMs;
+        assert.ok(ms >= 5000 && ms < 8000, `took ${ms} ms`);
+      });
+      await producer.connect();
+      const next = isTransaction ? await producer.transaction() : undefined;
+      await (next ?? producer).send(record(t, 'c'));
+      await next?.commit();
+    });
+  }
+
+  scenario('disconnect waits for a leader while another broker is reachable', ['a', 'b'], async (t) => {
+    await t.world.cluster.startBroker(2);
+    await t.world.sim.advance(1000);
+    const producer = await t.producer();
+    await producer.send(record(t, 'a'));
+    let done: unknown;
+    await during(t, () => {
+      done = Promise.all([producer.send(record(t, 'b')), producer.disconnect()]);
+      return t.world.sim.advance(20_000);
+    });
+    await done;
+  });
+
+  scenario('a frozen bootstrap broker does not block the first send to a topic', ['a'], async (t) => {
+    const { cluster, sim } = t.world;
+    await cluster.startBroker(2);
+    await sim.advance(1000);
+    await cluster.createTopic('refunds', [[2]]);
+    const producer = await t.producer();
+    await producer.send(record(t, 'a'));
+    const resume = cluster.host(1).suspend();
+    const startMs = sim.nowMs;
+    await producer.send({ ...record(t, 'b'), topic: 'refunds' });
+    assert.ok(sim.nowMs - startMs < 1000, `took ${sim.nowMs - startMs} ms`);
+    resume();
+  });
+
+  scenario('a transaction auto-creates a topic that was deleted after the last one', ['b'], async (t) => {
+    const producer = await t.producer({ transactionalId: t.name });
+    const commit = async (value: string): Promise<void> => {
+      const transaction = await producer.transaction();
+      await transaction.send(record(t, value));
+      await transaction.commit();
+    };
+    await commit('a');
+    const admin = t.world.kafka('operator').admin();
+    await admin.deleteTopics({ topics: [t.name] });
+    await admin.disconnect();
+    await t.world.sim.advance(1000);
+    await commit('b');
+  });
+
   scenario('each send has its own retries and backoff', ['a', 'c'], async (t) => {
     const producer = await t.producer({ retry: { retries: 3, initialRetryTime: 1000, factor: 0 } });
     await producer.send(record(t, 'a'));
