@@ -14,6 +14,8 @@ interface Leader {
   waitMs: number;
   /** Whether a call continues that nobody waits for. */
   isOverdue: boolean;
+  /** Its last call succeeded, so the next one need not look it up. */
+  hasResponded?: boolean;
 }
 
 export const LOOKUP_CALL = { timeoutMs: 3000 };
@@ -60,11 +62,17 @@ export class LogOffsets {
   private async ask(leader: Leader, partitions: readonly TopicPartition[], at: At): Promise<Offsets> {
     const { clock } = this.env;
     const startMs = clock.monotonicMs();
-    const queries = partitions.map(({ topic, partition }) => ({ topic, partition, at }));
+    const queries = partitions.map(({ topic, partition }) => ({
+      topic,
+      partition,
+      at,
+      knownLeader: leader.hasResponded ? this.leaderOf({ topic, partition }) : undefined,
+    }));
     const offsets: Offsets = [];
     for (const [key, found] of await this.admin.listOffsets(queries, LOOKUP_CALL).settled())
       if (!(found instanceof KafkaError)) offsets.push([key, found.offset]);
-    leader.waitMs = offsets.length === 0 ? 0 : WAIT_MS + clock.monotonicMs() - startMs;
+    leader.hasResponded = offsets.length > 0;
+    leader.waitMs = leader.hasResponded ? WAIT_MS + clock.monotonicMs() - startMs : 0;
     return offsets;
   }
 }

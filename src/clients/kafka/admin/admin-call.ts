@@ -176,13 +176,17 @@ export class AdminCall {
    * Sends each partition to its leader, which is looked up before each attempt. Keys are
    * {@link partitionKey}s.
    */
-  toLeaders<T extends TopicPartition, V>(
+  toLeaders<T extends TopicPartition & { readonly knownLeader?: number | undefined }, V>(
     partitions: readonly T[],
     ask: RequestItems<string, T, V>,
   ): ItemResults<string, V> {
     const items = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
-    const route = { targets: (open: ReadonlyMap<string, T>) => this.leadersOf(open) };
-    return itemResults(this.settle(items, route, ask, retriableAtLeader));
+    const known = new Map<string, Target>();
+    for (const [key, { knownLeader }] of items) if (knownLeader !== undefined) known.set(key, knownLeader);
+    let attempts = 0;
+    const targets: Route<string, T>['targets'] = (open) =>
+      attempts++ === 0 && known.size === open.size ? Promise.resolve(known) : this.leadersOf(open);
+    return itemResults(this.settle(items, { targets }, ask, retriableAtLeader));
   }
 
   /**

@@ -26,6 +26,8 @@ export type OffsetSpec = keyof typeof POINTS | { readonly timestampMs: number | 
 
 export interface OffsetQuery extends TopicPartition {
   readonly at: OffsetSpec;
+  /** @internal If all queries have one, the first attempt needs no Metadata request. */
+  readonly knownLeader?: number | undefined;
 }
 
 export interface ListOffsetsOptions extends CallOptions {
