@@ -32,6 +32,8 @@ interface Pending {
   readonly mayFlush: boolean;
   /** Whether the task or an upstream task had input left. */
   readonly hasInput: boolean;
+  /** How far that input may be behind `time`. */
+  readonly disorderMs: number;
 }
 
 /** A local task with a watermark. */
@@ -183,7 +185,8 @@ export class Watermarks {
         // An upstream record from the future that never reaches this task must not close its later windows.
         const time = Math.min(next.time, task.unlimitedTime);
         const isEarly = next.hasInput && task.watermark.followsInputs;
-        task.raiseWatermark(time, next.mayFlush, isEarly ? this.delayConfirmation(reader, time) : time);
+        const confirmed = isEarly ? this.delayConfirmation(reader, time) : time;
+        task.raiseWatermark(Math.max(confirmed, time - next.disorderMs), next.mayFlush, confirmed);
       }
       const sinceMs = task.watermark.target === reader.target ? reader.heldSinceMs : undefined;
       reader.target = task.watermark.target;
@@ -245,7 +248,12 @@ export class Watermarks {
       const { assigned, task } = reader.local;
       reader.askedTime = task.unlimitedTime;
       const writers = this.locals.filter((writer) => this.feeds(writer.assigned, assigned));
-      return { reader, time: Math.max(task.unlimitedTime, ...writers.map((one) => one.task.streamTime)) };
+      const time = Math.max(task.unlimitedTime, ...writers.map((one) => one.task.streamTime));
+      const disorderMs = Math.max(
+        task.backlogDisorderMs,
+        ...writers.map((one) => one.task.backlogDisorderMs),
+      );
+      return { reader, time, disorderMs };
     });
     this.hasNews = false;
     this.intervalMs = Math.max(Math.min(2 * this.intervalMs, MAX_INTERVAL_MS), this.minIntervalMs);
@@ -255,7 +263,7 @@ export class Watermarks {
       const upstreamLimits = new Map<number, Limit[]>();
       const holders = new Map<string, string>();
       const applies = ({ stall }: Limit): boolean => (this.stalls.get(stall) ?? 0) < options.timeoutMs;
-      for (const { reader, time } of asked) {
+      for (const { reader, time, disorderMs } of asked) {
         const { local, pending } = reader;
         const { task, assigned } = local;
         const { id, subtopology } = assigned;
@@ -280,7 +288,7 @@ export class Watermarks {
         reader.heldBy = lowest?.id;
         if (ends.some(({ end }) => end === Infinity)) continue;
         const hasInput = unreadTime < Infinity || upstream.length > 0;
-        const next = { time: lowest?.time ?? time, ends, lookup, mayFlush, hasInput };
+        const next = { time: lowest?.time ?? time, ends, lookup, mayFlush, hasInput, disorderMs };
         if (isHeldBack(local) && next.time > task.watermark.target) this.intervalMs = this.minIntervalMs;
         pending.splice(MAX_PENDING - 1, 1, next);
       }

@@ -140,6 +140,11 @@ export class InputQueue {
     return Math.min(next - disorderMs, this.upstreamTime);
   }
 
+  /** How far the records of a backlog may be behind the processed ones. New records that await a check are no backlog. */
+  get backlogDisorderMs(): number {
+    return this.isTimed && this.size > 0 && this.isChecked ? (this.disorder?.ms ?? 0) : 0;
+  }
+
   add(records: readonly InputRecord[], nextOffset: number | undefined): void {
     const last = records.at(-1);
     this.endOffset = nextOffset ?? (last === undefined ? this.endOffset : last.offset + 1);

@@ -194,6 +194,10 @@ export class Task {
     return (holdsResults ? Math.min(time, streamTime, watermark.time) : time) - delayMs;
   }
 
+  get backlogDisorderMs(): number {
+    return Math.max(0, ...this.queues.map((queue) => queue.backlogDisorderMs));
+  }
+
   input(topic: string): InputQueue {
     const queue = this.inputs.get(topic);
     if (queue === undefined)

@@ -83,7 +83,7 @@ describe('the watermarks of an instance', () => {
     const watermark = new Watermark(new Map(), true);
     const raiseWatermark = (time: number, _mayFlush: boolean, confirmed: number) =>
       Object.assign(watermark, { time, target: time }).confirm(confirmed);
-    const times = { streamTime: 100, unlimitedTime: 100 };
+    const times = { streamTime: 100, unlimitedTime: 100, backlogDisorderMs: 0 };
     const task = { watermark, topics: ['r'], nextOffset: () => 0, raiseWatermark, ...times };
     const local = { state: 'running', assigned: READER, inputs: [{}], task, offsetSum: 0 };
     const common = { unreadTime: Infinity, unsentTime: Infinity, hasInput: true, delayMs: () => 0, ends: [] };
@@ -150,6 +150,17 @@ describe('the watermarks of an instance', () => {
     writer.hasInput = false;
     await lookUp();
     assert.deepEqual([watermark.time, watermark.confirmed], [100, 100]);
+  });
+
+  it('stay behind the disorder of a backlog until they are confirmed', async () => {
+    const { clock, watermark, local, lookUp } = reading();
+    watermark.followsInputs = true;
+    local.task.backlogDisorderMs = 15;
+    await lookUp();
+    assert.equal(watermark.time, 25);
+    clock.now += 1000;
+    await lookUp();
+    assert.equal(watermark.time, 40);
   });
 
   it('give a task that restores its committed watermark, once for each position', async () => {
