@@ -36,6 +36,9 @@ const joined = ({ key, value }: Context['texts']) => ({
 });
 const pair = (first: Text, second: Text): string => `${first} ${second}`;
 
+/** A table's row is not counted as a record, because only some rows are looked up. */
+const withRow = (value: Text, row: Text): string => `${value} ${row?.replace('@', ' of ')}`;
+
 /** The order in which records of several partitions reach a window is not defined. */
 const union = (first: Text, second: Text): string => pair(first, second).split(' ').sort().join(' ');
 
@@ -82,7 +85,7 @@ export const OPERATORS = {
   'outer join': { build: ({ left, right, texts }) => left.outerJoin(right(), pair, joined(texts)) },
   'table join with grace': {
     build: ({ left, versions, texts }) =>
-      left.leftJoin(versions(), pair, { graceMs: 3000, key: texts.key, leftValue: texts.value }),
+      left.leftJoin(versions(), withRow, { graceMs: 3000, key: texts.key, leftValue: texts.value }),
   },
   'window updates': {
     showsArrival: true,
@@ -210,10 +213,7 @@ export function buildTopology(
       versions: () => from.table(input('versions'), { historyMs: 60_000, ...options }),
     });
     if (!steps.includes('lookup after')) results.forEach(onResult);
-    else
-      (results as unknown as Texts)
-        .leftJoin(rows(), (value, row) => `${value} ${row?.replace('@', ' of ')}`, serdes)
-        .forEach(onResult);
+    else (results as unknown as Texts).leftJoin(rows(), withRow, serdes).forEach(onResult);
   });
   return { built, topics };
 }
