@@ -34,7 +34,7 @@ function nameEntryPoints(): string[] {
 const modules = join(await toolbox.packages(TYPEDOC), 'node_modules');
 try {
   // The published declarations omit private members and everything marked as internal, unlike the sources.
-  runNode('tools/types.mjs', declarations);
+  runNode('tools/build/types.mjs', declarations);
   const entryPoints = nameEntryPoints();
   const tsconfig = join(declarations, 'tsconfig.json');
   const compilerOptions = { noEmit: true, incremental: false, tsBuildInfoFile: null };

@@ -37,7 +37,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - name: Install and build
-        run: npm ci
+        run: npm ci && npm run build
       - name: Install the packed package in a new project
         run: |
           mkdir ../smoke

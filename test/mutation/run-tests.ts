@@ -21,7 +21,7 @@ const RUNS_BUNDLES = /^test\/(?:integration\/|scenario\/testkit\/planted-bugs)/;
 
 /** The files of `npm test`, except those that run the bundles, which are not mutated. */
 export function listTestFiles(): TestFile[] {
-  const json = execFileSync(process.execPath, [repositoryPath('tools/test.mjs'), '--list'], {
+  const json = execFileSync(process.execPath, [repositoryPath('tools/test/main.mjs'), '--list'], {
     encoding: 'utf8',
   });
   return (JSON.parse(json) as TestFile[]).filter(({ file }) => !RUNS_BUNDLES.test(file));
@@ -33,7 +33,7 @@ async function runProcess(
   cpuLimitS: number,
   onPassed: (passed: PassedFile) => void,
 ): Promise<string | undefined> {
-  const options = ['--test-reporter=tap', '--max-old-space-size=2048', '--import=./tools/test-engine.mjs'];
+  const options = ['--test-reporter=tap', '--max-old-space-size=2048', '--import=./tools/test/engine.mjs'];
   const command = [process.execPath, ...options, copy.compiled('test/mutation/test-process.ts'), ...files];
   // A limit on CPU time ends an endless loop, and does not depend on the machine's load.
   const child = spawn('sh', ['-c', `ulimit -t ${Math.ceil(cpuLimitS)}; exec "$@" 2>&1`, 'sh', ...command], {

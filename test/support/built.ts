@@ -1,7 +1,7 @@
 /**
  * Build outputs, for tests of the bundles and for code that runs in another process or thread. A test that
  * runs from source updates the build when it first needs one. In such a test, this module also replaces
- * `src/env/node/package-file.ts` (see `tools/source-hooks.mjs`).
+ * `src/env/node/package-file.ts` (see `tools/build/source-hooks.mjs`).
  */
 import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ let isCurrent = !RUNS_FROM_SOURCE;
 /** Throws if the build fails. */
 export function ensureBuilt(): void {
   if (isCurrent) return;
-  execFileSync(process.execPath, [repositoryPath('tools/build.mjs')], { stdio: 'inherit' });
+  execFileSync(process.execPath, [repositoryPath('tools/build/main.mjs')], { stdio: 'inherit' });
   isCurrent = true;
 }
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
@@ -31,5 +32,7 @@ export function buildRelease(toolbox: Toolbox, release: Release): Promise<string
   return toolbox.once(`release-${COMMITS[release]}`, async (cwd) => {
     await extractRelease(toolbox, release, cwd);
     await run('npm', ['ci'], { cwd, timeoutMs: 900_000 });
+    // After release 6, `npm ci` builds only the package, and the comparisons also import single modules.
+    if (!existsSync(`${cwd}/dist/test`)) await run('npm', ['run', 'build'], { cwd, timeoutMs: 900_000 });
   });
 }

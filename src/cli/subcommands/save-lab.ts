@@ -6,7 +6,7 @@ import { readBuilt } from '../../env/node/package-file.ts';
 import { CliError } from '../common/failure.ts';
 import { type CommonFlags, EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
-/** tools/bundle-lab.mjs puts it near the start of the file. */
+/** tools/build/bundle-lab.mjs puts it near the start of the file. */
 const MARK = '<meta name="generator" content="streamkeeper lab" />';
 const HEAD_BYTES = 1024;
 

@@ -12,13 +12,7 @@ describe('the sources, when npm prepares them', () => {
 
   beforeEach(() => {
     workspace = new Workspace('sources');
-    for (const path of [
-      'package.json',
-      'bin',
-      'tools/prepare.mjs',
-      'tools/build.mjs',
-      'tools/build-state.mjs',
-    ]) {
+    for (const path of ['package.json', 'bin', 'tools/build']) {
       cpSync(join(ROOT, path), join(workspace.path, path), { recursive: true });
     }
   });
@@ -35,15 +29,18 @@ describe('the sources, when npm prepares them', () => {
     return { status, stdout, stderr };
   }
 
-  const BUILT = { status: 0, stdout: 'compiled\nbundled\ndeclared\n', stderr: '' };
+  const PACKAGERS = 'tools/build/tsconfig.packagers.json\n';
+  const BUILT = { status: 0, stdout: `bundled\ndeclared\n${PACKAGERS}`, stderr: '' };
 
   function mockBuildTools() {
     const step = (name: string) => `console.log('${name}');\n`;
     workspace.dir('node_modules/typescript/bin');
-    workspace.file('node_modules/typescript/bin/tsc', step('compiled'));
-    workspace.file('tools/bundle.mjs', step('bundled'));
-    workspace.file('tools/types.mjs', step('declared'));
-    for (const output of ['src', 'test', 'tools', 'bundle', 'page', 'types']) workspace.dir(`dist/${output}`);
+    workspace.file('node_modules/typescript/bin/tsc', 'console.log(process.argv[3]);');
+    workspace.file('tools/build/from-source.mjs', '');
+    workspace.file('tools/build/bundle.mjs', step('bundled'));
+    workspace.file('tools/build/types.mjs', step('declared'));
+    for (const output of ['src', 'test', 'tools/image', 'tools/stage', 'bundle', 'page', 'types'])
+      workspace.dir(`dist/${output}`);
   }
 
   it('become commands, libraries and declarations, for a git address runs no other script', () => {
@@ -51,12 +48,22 @@ describe('the sources, when npm prepares them', () => {
     assert.deepEqual(prepare(), BUILT);
   });
 
-  it('are type-checked in a checkout, but not in the clone of a git dependency', () => {
+  it('are type-checked by the next full build, and again until the check passes', () => {
     mockBuildTools();
-    workspace.file('node_modules/typescript/bin/tsc', "console.log(process.argv.includes('--noCheck'));");
-    assert.match(prepare().stdout, /^false\n/);
-    workspace.file('node_modules/.package-lock.json', '{}');
-    assert.match(prepare({ _PACOTE_NO_PREPARE_: 'git+file:///here' }).stdout, /^true\n/);
+    prepare();
+    const build = () => {
+      const { status, stdout } = spawnSync(process.execPath, [join(workspace.path, 'tools/build/main.mjs')]);
+      return [status, String(stdout)];
+    };
+    workspace.file('node_modules/typescript/bin/tsc', 'process.exit(1);');
+    assert.deepEqual(build(), [1, '']);
+    workspace.file('node_modules/typescript/bin/tsc', 'console.log(process.argv[3]);');
+    assert.deepEqual(build(), [0, 'tsconfig.json\n']);
+    assert.deepEqual(build(), [0, '']);
+    workspace.dir('test');
+    workspace.file('test/new.test.ts', '');
+    assert.equal(prepare().stdout, '');
+    assert.deepEqual(build(), [0, 'tsconfig.json\n']);
   });
 
   it('are built again only after an input has changed or an output is missing', () => {
@@ -76,7 +83,7 @@ describe('the sources, when npm prepares them', () => {
     assert.deepEqual(prepare(), { ...BUILT, stdout: 'declared\n' });
     rmSync(join(workspace.path, 'dist/bundle'), { recursive: true });
     workspace.dir('dist/types');
-    assert.deepEqual(prepare(), { ...BUILT, stdout: 'compiled\nbundled\n' });
+    assert.deepEqual(prepare(), { ...BUILT, stdout: 'bundled\n' });
   });
 
   it('are left as they are where they are built and the compiler is not installed', () => {

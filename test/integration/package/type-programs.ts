@@ -56,7 +56,7 @@ export function compilePrograms(): { status: number | null; output: string } {
   const cwd = mkdtempSync(join(tmpdir(), 'streamkeeper-programs-'));
   try {
     const types = join(cwd, 'types');
-    execFileSync(process.execPath, [repositoryPath('tools/types.mjs'), types]);
+    execFileSync(process.execPath, [repositoryPath('tools/build/types.mjs'), types]);
     installDeclarations(join(cwd, 'today'), recordDeclarations(new Checkout(ROOT), types));
     for (const release of new Set(PROGRAMS.flatMap(({ releases }) => releases)))
       installDeclarations(join(cwd, String(release)), declarationsOf(release));

@@ -19,7 +19,7 @@ it('fails', () => {
 
 function runTestFile(...args: string[]) {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const tool = repositoryPath('tools/test-file.mjs');
+  const tool = repositoryPath('tools/test/file.mjs');
   return spawnSync(process.execPath, [tool, ...args], { encoding: 'utf8', env });
 }
 

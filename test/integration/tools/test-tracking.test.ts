@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { repositoryPath } from '../../support/paths.ts';
 
-const TRACKING = pathToFileURL(repositoryPath('tools/test-tracking.mjs')).href;
+const TRACKING = pathToFileURL(repositoryPath('tools/test/tracking.mjs')).href;
 
 it('a process of tests fails when one of them ends it, whatever the status', () => {
   const statusOf = (code: string) => spawnSync(process.execPath, ['--import', TRACKING, '-e', code]).status;

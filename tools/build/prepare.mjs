@@ -1,13 +1,13 @@
 // Builds the package from its sources. npm runs this after `npm ci`, before `npm pack`, and in its clone of a
 // git dependency.
 //
-//   node tools/prepare.mjs --packed     after `npm pack`: restores package.json
+//   node tools/build/prepare.mjs --packed     after `npm pack`: restores package.json
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPILER = join(ROOT, 'node_modules/typescript/bin/tsc');
 const { npm_config_global: isGlobal, _PACOTE_NO_PREPARE_: cloneOfGitAddress } = process.env;
 const { npm_command: command, npm_config_ignore_scripts: ignoresScripts } = process.env;
@@ -18,9 +18,9 @@ function fail(...lines) {
 }
 
 function build() {
-  // npm only packs its clone of a git dependency, and the type check is most of the build's time and memory.
-  const check = cloneOfGitAddress === undefined ? [] : ['--no-check'];
-  const { status } = spawnSync(process.execPath, [join(ROOT, 'tools/build.mjs'), '--types', ...check], {
+  // A project that links to a checkout needs its declarations too.
+  const parts = ['bundles', 'declarations', 'packagers'];
+  const { status } = spawnSync(process.execPath, [join(ROOT, 'tools/build/main.mjs'), ...parts], {
     stdio: 'inherit',
   });
   if (status !== 0) process.exit(status ?? 1);

@@ -6,21 +6,21 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { licensesOf } from './bundle-licenses.mjs';
 
-const BROWSER = 'dist/src/lab/browser';
+const BROWSER = 'src/lab/browser';
 const PAGE = 'src/console/page';
 /** `lab --save` replaces only a file that has it. */
 const MARK = '<meta name="generator" content="streamkeeper lab" />';
 const quotedPath = (path) => JSON.stringify(resolve(path));
-const UNAVAILABLE = quotedPath(`${BROWSER}/unavailable.js`);
+const UNAVAILABLE = quotedPath(`${BROWSER}/unavailable.ts`);
 
 /** The two halves are joined here, because one is checked with Node's types and the other with the browser's. */
 const ENTRY = `
-  import { startInBrowser } from ${quotedPath(`${BROWSER}/main.js`)};
+  import { startInBrowser } from ${quotedPath(`${BROWSER}/main.ts`)};
   startInBrowser().then(() => import(${quotedPath(`${PAGE}/main.tsx`)}));`;
 
 /** The source of a module of Node: the exports of its stand-in, if it has one, and the others as values that throw. */
 async function nodeModule(name) {
-  const path = `${BROWSER}/node/${name.replace('/', '-')}.js`;
+  const path = `${BROWSER}/node/${name.replace('/', '-')}.ts`;
   const standIn = existsSync(path) ? await import(pathToFileURL(path).href) : undefined;
   const missing = Object.keys(await import(`node:${name}`)).filter(
     (key) => key !== 'default' && !Object.hasOwn(standIn ?? {}, key),
@@ -45,7 +45,7 @@ const generatedModules = {
 const withoutNodeEnv = {
   name: 'without-node-env',
   load: {
-    filter: { id: /[/\\](?:create-node-env|node-disk)\.js$/ },
+    filter: { id: /[/\\](?:create-node-env|node-disk)\.ts$/ },
     handler: () => `
       import { unavailable } from ${UNAVAILABLE};
       export const createNodeEnv = unavailable('createNodeEnv');
@@ -76,7 +76,10 @@ export async function bundleLab(installed, plugins) {
     platform: 'browser',
     tsconfig: `${PAGE}/tsconfig.json`,
     plugins: [generatedModules, withoutNodeEnv, withoutPackages(installed), ...plugins],
-    transform: { inject: { Buffer: ['node:buffer', 'Buffer'], process: ['node:process', 'process'] } },
+    transform: {
+      target: 'es2023',
+      inject: { Buffer: ['node:buffer', 'Buffer'], process: ['node:process', 'process'] },
+    },
     write: false,
     output: { format: 'esm', codeSplitting: false, minify: true, comments: false },
   });
@@ -112,7 +115,7 @@ export function writeLabFile(chunk) {
   };
   let html = read('index.html');
   for (const [part, inlined] of Object.entries(replacements)) {
-    if (!html.includes(part)) throw new Error(`index.html has no ${part}: update tools/bundle-lab.mjs`);
+    if (!html.includes(part)) throw new Error(`index.html has no ${part}: update tools/build/bundle-lab.mjs`);
     html = html.replace(part, () => inlined);
   }
   writeFileSync('dist/page/lab.html', html);

@@ -1,4 +1,4 @@
-// Runs TypeScript without a build: node --import ./tools/from-source.mjs FILE.ts
+// Runs TypeScript without a build: node --import ./tools/build/from-source.mjs FILE.ts
 import Module from 'node:module';
 
 process.setSourceMapsEnabled(true);

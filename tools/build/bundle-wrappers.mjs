@@ -1,4 +1,4 @@
-// The small files in dist/bundle that tools/bundle.mjs writes beside the CommonJS bundles.
+// The small files in dist/bundle that tools/build/bundle.mjs writes beside the CommonJS bundles.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 

@@ -1,4 +1,4 @@
-// Reports the CPU time of a test file. Import it after the file, as `test-cpu.mjs?PATH`: its test then runs when
+// Reports the CPU time of a test file. Import it after the file, as `cpu.mjs?PATH`: its test then runs when
 // the file's tests have ended. A file with its own process takes `?PATH#alone`, which adds no test: during a
 // top-level `await`, a test would finish first and make Node run the file's `after` hooks too early.
 import { existsSync, readFileSync } from 'node:fs';

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'rolldown/utils';
 
-const PACKAGE_FILE = new URL('../src/env/node/package-file.ts', import.meta.url).href;
-const BUILT_ON_DEMAND = new URL('../test/support/built.ts', import.meta.url).href;
+const PACKAGE_FILE = new URL('../../src/env/node/package-file.ts', import.meta.url).href;
+const BUILT_ON_DEMAND = new URL('../../test/support/built.ts', import.meta.url).href;
 
 /** The transformed code imports its implementation of `using` from this package. */
 const HELPERS = '@oxc-project/runtime/';
-const SRC = new URL('../src/', import.meta.url).href;
+const SRC = new URL('../../src/', import.meta.url).href;
 const LAZY_IMPORT = /\bimport\(("\.[^"]+\.ts")\)/g;
 
 /** Worker threads and the console's page come from the build, which must not be older than the sources. */

@@ -69,8 +69,8 @@ const TIERS = new Map(
   Object.entries(ENTRIES).flatMap(([tier, names]) => names.map((name) => [`test/${name}`, tier])),
 );
 for (const path of TIERS.keys()) {
-  if (![path, `${path}.test.ts`].some((each) => existsSync(new URL(`../${each}`, import.meta.url))))
-    throw new Error(`${path} does not exist: remove it from tools/test-tiers.mjs`);
+  if (![path, `${path}.test.ts`].some((each) => existsSync(new URL(`../../${each}`, import.meta.url))))
+    throw new Error(`${path} does not exist: remove it from tools/test/tiers.mjs`);
 }
 
 /** `quick`, `slow` or `package`, for a path such as `test/unit/base/heap.test.ts`. */

@@ -13,7 +13,7 @@ const FREE_IMPORTS = new Set([
   'node:url',
   'node:util/types',
 ]);
-const CLIENT_ENTRIES = ['dist/src/clients/index.js', 'dist/src/clients/kafkajs/index.js'];
+const CLIENT_ENTRIES = ['src/clients/index.ts', 'src/clients/kafkajs/index.ts'];
 
 function staticImportsOf(entries, graph) {
   const reached = new Set(entries.map((entry) => resolve(entry)));
@@ -26,7 +26,7 @@ function helpersOf(graph) {
   const isHelper = (id) => {
     if (!verdicts.has(id)) {
       const { code, importedIds = [], dynamicallyImportedIds = [] } = graph.getModuleInfo(id) ?? {};
-      const isSmall = id.startsWith(resolve('dist/src')) && code?.length <= MAX_MODULE_BYTES;
+      const isSmall = id.startsWith(resolve('src')) && code?.length <= MAX_MODULE_BYTES;
       const isClosed = () => importedIds.every((next) => FREE_IMPORTS.has(next) || isHelper(next));
       verdicts.set(id, isSmall && dynamicallyImportedIds.length === 0 && isClosed());
     }

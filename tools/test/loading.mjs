@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 
 const { readFile } = fs.promises;
 
-/** The first import of the module at `url` must be `test-loaded.mjs`. */
+/** The first import of the module at `url` must be `loaded.mjs`. */
 export function importWithSyncReads(url) {
   fs.promises.readFile = async (path, options) => fs.readFileSync(path, options);
   return import(url);

@@ -6,5 +6,5 @@ export function setTestEnvironment() {
   // root certificates.
   delete process.env.NODE_EXTRA_CA_CERTS;
   // The tests would displace the user's own files from the code cache.
-  process.env.XDG_CACHE_HOME = fileURLToPath(new URL('../.cache/test', import.meta.url));
+  process.env.XDG_CACHE_HOME = fileURLToPath(new URL('../../.cache/test', import.meta.url));
 }

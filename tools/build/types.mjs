@@ -1,23 +1,23 @@
 // Puts into dist/types the declarations that users of the package need: those that its entry points reach.
 // All others, the schemas of Kafka's messages above all, would only slow their compilers down.
 //
-//   node tools/types.mjs [DIR]     into another directory
+//   node tools/build/types.mjs [DIR]     into another directory
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { forgetBuild } from './build-state.mjs';
+import { forgetBuild } from './state.mjs';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TYPES = resolve(process.argv[2] ?? join(ROOT, 'dist/types'));
 const EMITTED = `${TYPES}-emitted`;
 const RELATIVE_IMPORT = /(\bfrom\s*|\bimport\s*\(?\s*)(['"])(\.{1,2}\/[^'"]+)\.ts\2/g;
 
-if (TYPES === join(ROOT, 'dist/types')) forgetBuild('types');
+if (TYPES === join(ROOT, 'dist/types')) forgetBuild('declarations');
 rmSync(EMITTED, { recursive: true, force: true });
 rmSync(TYPES, { recursive: true, force: true });
 const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-// Checking the types is left to the compile step. It takes twice as long as emitting them.
+// Checking the types is left to the part `modules`. It takes twice as long as emitting them.
 const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--outDir', EMITTED];
 const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' });
 if (status !== 0) process.exit(1);

@@ -1,26 +1,23 @@
-// Records from which sources dist was built, so that later commands do not repeat the build of `npm ci`. Even
+// Records from which sources each part was built, so that later commands do not build it again. Even
 // without changes, the compiler, the bundler and the declarations take several seconds each.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { PARTS } from './parts.mjs';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
-const FOLDERS = ['bench', 'bin', 'src', 'test', 'tools'];
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const FILES = ['package.json', 'node_modules/.package-lock.json', 'tsconfig.json', 'tsconfig.types.json'];
-/** The parts of the build, which are recorded separately because most commands need no declarations. */
-const OUTPUTS = {
-  code: ['dist/src', 'dist/test', 'dist/tools', 'dist/bundle', 'dist/page'],
-  types: ['dist/types'],
-};
 
 const recordOf = (part) => join(ROOT, `dist/${part}-built-from.txt`);
 
-/** Changes when an input of the build is written, added or removed. Call it before the build starts. */
-export function sourceState() {
-  const inFolders = FOLDERS.filter((folder) => existsSync(join(ROOT, folder))).flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(folder, name)),
-  );
+/** Changes when an input of the part is written, added or removed. Call it before the build starts. */
+export function sourceState(part) {
+  const inFolders = PARTS[part].inputs
+    .filter((folder) => existsSync(join(ROOT, folder)))
+    .flatMap((folder) =>
+      readdirSync(join(ROOT, folder), { recursive: true }).map((name) => join(folder, name)),
+    );
   const hash = createHash('sha256').update(process.version);
   for (const path of [...FILES, ...inFolders]) {
     const stats = statSync(join(ROOT, path), { throwIfNoEntry: false });
@@ -29,7 +26,7 @@ export function sourceState() {
   return hash.digest('hex');
 }
 
-/** Call it when all steps of the part have succeeded. */
+/** Call it when the part's command has succeeded. */
 export function recordBuild(part, state) {
   writeFileSync(recordOf(part), state);
 }
@@ -41,6 +38,6 @@ export function forgetBuild(part) {
 
 export function isBuilt(part, state) {
   const record = recordOf(part);
-  if (!existsSync(record) || !OUTPUTS[part].every((path) => existsSync(join(ROOT, path)))) return false;
+  if (!existsSync(record) || !PARTS[part].outputs.every((path) => existsSync(join(ROOT, path)))) return false;
   return readFileSync(record, 'utf8') === state;
 }

@@ -2,7 +2,6 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
-import { forgetBuild } from './build-state.mjs';
 import { helperChunks } from './bundle-chunks.mjs';
 import { deferredImports, isDeferred } from './bundle-deferred.mjs';
 import { writeKafkajsAlias } from './bundle-kafkajs-alias.mjs';
@@ -65,14 +64,14 @@ function minify({ fileName, code: source }) {
 /** The loader of the other bundles is built separately, so that it is one file. */
 const sharedLoader = {
   name: 'shared-loader',
-  resolveId: (source) => (source.endsWith('/code-cache.js') ? { id: 'code-cache', external: true } : null),
+  resolveId: (source) => (source.endsWith('/code-cache.ts') ? { id: 'code-cache', external: true } : null),
 };
 
 /** Replaces a module in WebAssembly's text format by its binary, so that the package needs no assembler. */
 const assembledPrograms = {
   name: 'assembled-programs',
   load: {
-    filter: { id: /\.wat\.js$/ },
+    filter: { id: /\.wat\.ts$/ },
     async handler(id) {
       const { assemble } = await import(pathToFileURL(id).href);
       return `export const assemble = () => Buffer.from('${Buffer.from(assemble()).toString('base64')}', 'base64');`;
@@ -80,36 +79,35 @@ const assembledPrograms = {
   },
 };
 
-forgetBuild('code');
 // Runs beside the other bundles, on the bundler's threads.
 const bundlingLab = bundleLab(INSTALLED, [assembledPrograms]);
 // Uses the API, because the command prints a line for each file.
 const { output } = await build({
   input: Object.fromEntries([
-    ...commands.map((name) => [name, `dist/src/cli/main/${name}.js`]),
-    ...libraries.map((name) => [chunkOf(name), `dist/src/${name}/index.js`]),
-    ['zookeeper-client', 'dist/src/clients/zookeeper/index.js'],
-    ['kafkajs', 'dist/src/clients/kafkajs/index.js'],
-    ['kafkajs-register', 'dist/src/clients/kafkajs/register.js'],
-    ['schema-registry', 'dist/src/clients/schema-registry/index.js'],
-    ['schema-format-worker', 'dist/src/schema-registry/checks/format-worker.js'],
-    ['validation-worker', 'dist/src/kafka/replica/validation-worker.js'],
-    ['write-worker', 'dist/src/env/node/write-worker.js'],
-    ['sandbox-worker', 'dist/src/env/node/sandbox-worker.js'],
+    ...commands.map((name) => [name, `src/cli/main/${name}.ts`]),
+    ...libraries.map((name) => [chunkOf(name), `src/${name}/index.ts`]),
+    ['zookeeper-client', 'src/clients/zookeeper/index.ts'],
+    ['kafkajs', 'src/clients/kafkajs/index.ts'],
+    ['kafkajs-register', 'src/clients/kafkajs/register.ts'],
+    ['schema-registry', 'src/clients/schema-registry/index.ts'],
+    ['schema-format-worker', 'src/schema-registry/checks/format-worker.ts'],
+    ['validation-worker', 'src/kafka/replica/validation-worker.ts'],
+    ['write-worker', 'src/env/node/write-worker.ts'],
+    ['sandbox-worker', 'src/env/node/sandbox-worker.ts'],
   ]),
   platform: 'node',
   plugins: [sharedLoader, assembledPrograms, deferredImports, plainExports],
   // Omits a comment with the path of each module.
   experimental: { attachDebugInfo: 'none' },
   // The global is a getter, which the engine calls on every use.
-  transform: { inject: { Buffer: ['node:buffer', 'Buffer'] } },
+  transform: { target: 'node20', inject: { Buffer: ['node:buffer', 'Buffer'] } },
   external: (source, importer) => !isDeferred(source, importer) && isExternal(source),
   output: {
     dir: 'dist/bundle',
     format: 'cjs',
     strict: true,
     intro: ({ name, isEntry }) => (isEntry && !commands.includes(name) ? BUNDLER_GLOBALS_FOR_REQUIRE : ''),
-    codeSplitting: { groups: helperChunks(tools.map((name) => `dist/src/cli/main/${name}.js`)) },
+    codeSplitting: { groups: helperChunks(tools.map((name) => `src/cli/main/${name}.ts`)) },
     exports: 'named',
     // Jest rejects `import()`. A `require` in its place is just as lazy.
     dynamicImportInCjs: false,
@@ -126,15 +124,16 @@ const { output } = await build({
 // Chunks that consist of other packages are minified. Ours keep their names and lines, for stack traces.
 for (const chunk of output.filter(isLibrary)) writeFileSync(`dist/bundle/${chunk.fileName}`, minify(chunk));
 await build({
-  input: 'dist/src/env/node/code-cache.js',
+  input: 'src/env/node/code-cache.ts',
   platform: 'node',
+  transform: { target: 'node20' },
   output: { file: 'dist/bundle/code-cache.js', format: 'cjs', strict: true, comments: { jsdoc: false } },
 });
 writeCachedEntries(output);
 writeModuleWrappers(output);
 writeKafkajsAlias();
 
-// The console's page: three scripts and one style sheet, from the sources themselves.
+// The console's page: three scripts and one style sheet.
 const PAGE = 'src/console/page';
 const page = await build({
   input: { page: `${PAGE}/main.tsx` },

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { setTestEnvironment } from './test-environment.mjs';
+import { setTestEnvironment } from './environment.mjs';
 
 const USAGE = `usage: npm run test:file -- PATH... [--watch] [--inspect-brk] [--test-name-pattern PATTERN]
 Other options are passed to Node too. Write their values with "=", as in --inspect-brk=9230.`;
@@ -40,7 +40,7 @@ if (values['test-reporter'] === undefined) options.push('--test-reporter=spec');
 if (files.length > 1) options.push('--test');
 
 setTestEnvironment();
-const args = ['--import', import.meta.resolve('./from-source.mjs'), ...options, ...files];
+const args = ['--import', import.meta.resolve('../build/from-source.mjs'), ...options, ...files];
 const child = spawn(process.execPath, args, { stdio: 'inherit' });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal));
 const [status] = await once(child, 'exit');

@@ -1,10 +1,10 @@
 // Builds, lints and runs the tests, with a summary at the end.
 //
-//   node tools/test.mjs               the quick tests (see test-tiers.mjs), with the first seeds of each sweep
-//   node tools/test.mjs WORD...       the test files whose path has one of the words in it
-//   node tools/test.mjs --package     the tests of the packed package, and the examples in the manual
-//   node tools/test.mjs --seeds       the slow tests, and the quick files with sweeps (test/support/seeds.ts), with all seeds
-//   node tools/test.mjs --list        prints the quick files as JSON
+//   node tools/test/main.mjs               the quick tests (see tiers.mjs), with the first seeds of each sweep
+//   node tools/test/main.mjs WORD...       the test files whose path has one of the words in it
+//   node tools/test/main.mjs --package     the tests of the packed package, and the examples in the manual
+//   node tools/test/main.mjs --seeds       the slow tests, and the quick files with sweeps (test/support/seeds.ts), with all seeds
+//   node tools/test/main.mjs --list        prints the quick files as JSON
 //
 // With STREAMKEEPER_FULL_RUN=1, the quick tests run all their seeds, so --seeds leaves them out, and all files are linted.
 //
@@ -16,12 +16,12 @@ import { availableParallelism } from 'node:os';
 import { join, relative, sep } from 'node:path';
 import { run } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { setTestEnvironment } from './test-environment.mjs';
-import { showProgress } from './test-progress.mjs';
-import { tierOf } from './test-tiers.mjs';
+import { setTestEnvironment } from './environment.mjs';
+import { showProgress } from './progress.mjs';
+import { tierOf } from './tiers.mjs';
 
 const IS_FULL_RUN = process.env.STREAMKEEPER_FULL_RUN === '1';
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /**
  * The groups, with the number of processes per core that their files are divided among: loading and optimizing
  * the sources again takes longer than most files do. Long processes start early, so that short ones fill the
@@ -60,9 +60,9 @@ async function step(name, script, ...args) {
 }
 
 async function build(withDeclarations) {
-  if (!withDeclarations) return step('build', 'tools/build.mjs', '--verbose');
+  if (!withDeclarations) return step('build', 'tools/build/main.mjs', '--verbose');
   process.env.STREAMKEEPER_DECLARATIONS_BUILT = 'true';
-  return step('build', 'tools/build.mjs', '--verbose', '--types');
+  return step('build', 'tools/build/main.mjs', '--verbose', 'modules', 'bundles', 'declarations');
 }
 
 /** The files that differ from the branch `main`, or everything if git cannot tell or the rules have changed. */
@@ -140,14 +140,14 @@ function deal(files, count) {
 function together(group, batches) {
   const folder = join(ROOT, 'dist/test/together');
   mkdirSync(folder, { recursive: true });
-  const measure = (name) => `import ${JSON.stringify(import.meta.resolve(`./test-cpu.mjs?${name}`))};`;
+  const measure = (name) => `import ${JSON.stringify(import.meta.resolve(`./cpu.mjs?${name}`))};`;
   return batches.map((batch, index) => {
     const path = join(folder, `${group}-${index}.js`);
     const isAlone = batch.length === 1;
     const lines = [
-      `import ${JSON.stringify(import.meta.resolve('./test-loaded.mjs'))};`,
-      `import ${JSON.stringify(import.meta.resolve('./test-engine.mjs'))};`,
-      `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./test-tracking.mjs'))};`,
+      `import ${JSON.stringify(import.meta.resolve('./loaded.mjs'))};`,
+      `import ${JSON.stringify(import.meta.resolve('./engine.mjs'))};`,
+      `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./tracking.mjs'))};`,
       isAlone ? '' : measure('loading'),
       ...batch.flatMap((file) => [
         `import ${JSON.stringify(pathToFileURL(file))};`,
@@ -159,7 +159,7 @@ function together(group, batches) {
     writeFileSync(imports, lines.join('\n'));
     writeFileSync(
       path,
-      `import { importWithSyncReads } from ${JSON.stringify(import.meta.resolve('./test-loading.mjs'))};
+      `import { importWithSyncReads } from ${JSON.stringify(import.meta.resolve('./loading.mjs'))};
 await importWithSyncReads(${JSON.stringify(pathToFileURL(imports))});`,
     );
     return path;

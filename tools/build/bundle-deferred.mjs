@@ -12,7 +12,7 @@ const DEFERRED = [
   'node:worker_threads',
 ];
 /** This file replaces functions of Node's modules, so it needs the real ones. */
-const PATCHES_MODULES = /[\\/]env[\\/]node[\\/]seal\.js$/;
+const PATCHES_MODULES = /[\\/]env[\\/]node[\\/]seal\.ts$/;
 const PREFIX = '\0deferred:';
 
 /** Whether this import is replaced by a module that loads the real one when an export is first read. */
