@@ -8,18 +8,23 @@ import { readFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { RUNS_FROM_SOURCE, repositoryPath } from './paths.ts';
 
-let isCurrent = !RUNS_FROM_SOURCE;
+/** See `tools/build/parts.mjs`. */
+type Part = 'bundles' | 'modules';
+
+const current = new Set<Part>();
 
 /** Throws if the build fails. */
-export function ensureBuilt(): void {
-  if (isCurrent) return;
-  execFileSync(process.execPath, [repositoryPath('tools/build/main.mjs')], { stdio: 'inherit' });
-  isCurrent = true;
+export function ensureBuilt(part: Part = 'bundles'): void {
+  if (!RUNS_FROM_SOURCE || current.has(part)) return;
+  execFileSync(process.execPath, [repositoryPath('tools/build/main.mjs'), part], { stdio: 'inherit' });
+  current.add(part);
 }
 
 /** A path under `dist`, such as `bundle/testkit.js` or `src/embedded/index.js`. */
 export function builtPath(name: string): string {
+  // Modules need the bundles too, for their worker threads.
   ensureBuilt();
+  if (/^(?:bench|src|test|tools)\//.test(name)) ensureBuilt('modules');
   return repositoryPath('dist', name);
 }
 

@@ -15,6 +15,7 @@ import { ROOT } from '../../support/paths.ts';
 import { compilePrograms, hasProgram } from './type-programs.ts';
 
 ensureBuilt();
+ensureBuilt('modules');
 
 const TYPES_OF_4 = readFileSync(join(ROOT, 'test/golden/releases/4/surface/types.txt'), 'utf8');
 
