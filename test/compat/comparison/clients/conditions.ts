@@ -17,6 +17,8 @@ export interface Event {
   /** The partition of the next message. Default: the one that the client already uses. */
   readonly place?: Place;
   readonly maxWaitMs?: number;
+  /** The time from the next message until the cluster is idle. Default 1000. */
+  readonly settleMs?: number;
   /** Whether the application shuts down during the event, with a message in progress. */
   readonly shutsDown?: true;
   /** What happens to the cluster. */
@@ -59,6 +61,8 @@ const EVENTS = {
     happen: (site) => site.moveLeader(OFFSETS, [BOOTSTRAP, COORDINATOR]),
   },
   'rolling restart': {
+    // The last controller moves the leaders back to their preferred replicas 5 s after its election.
+    settleMs: 6000,
     async happen({ cluster, sim }) {
       for (const id of BROKERS) {
         await sim.advance(3000);

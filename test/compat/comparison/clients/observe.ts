@@ -55,7 +55,7 @@ function startTraffic({ sim }: Site, cell: ClientsCell, write: () => Promise<unk
 }
 
 async function observeIdle(site: Site, cell: ClientsCell): Promise<Partial<Observed>> {
-  await site.sim.advance(1000);
+  await site.sim.advance(eventOf(cell).settleMs ?? 1000);
   if (cell.topic === 'busy') return {};
   const before = site.requests;
   await site.sim.advance(IDLE_MS);
