@@ -36,9 +36,18 @@ export class Fifo<T> {
     return values;
   }
 
+  /** Removes the values after the last one that fails `test`. */
+  popWhile(test: (value: T) => boolean): void {
+    while (this.length > 0 && test(this.values.at(-1) as T)) this.values.pop();
+  }
+
+  toArray(): T[] {
+    return this.values.slice(this.head) as T[];
+  }
+
   /** Removes and returns all values. */
   drain(): T[] {
-    const values = this.values.slice(this.head) as T[];
+    const values = this.toArray();
     this.values = [];
     this.head = 0;
     return values;

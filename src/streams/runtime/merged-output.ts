@@ -1,4 +1,24 @@
+import { getOrPut } from '../../base/collections.ts';
+import { Fifo } from '../../base/fifo.ts';
 import type { OutputRecord } from '../core/record.ts';
+
+interface Held {
+  /** The task's `time` after this record. */
+  readonly time: number;
+  readonly sequence: number;
+  readonly record: OutputRecord;
+}
+
+interface TaskOutput {
+  /** The highest timestamp since the output is held. Sorting by it keeps a task's records in order. */
+  time: number;
+  readonly held: Fifo<Held>;
+  /** The held records whose timestamp is below all later ones. The first has the lowest. */
+  readonly minima: Fifo<Held>;
+}
+
+const timestampOf = ({ record }: Held): number => record.timestamp ?? -1;
+const emptyOutput = (): TaskOutput => ({ time: 0, held: new Fifo(), minima: new Fifo() });
 
 /**
  * Restores the timestamp order of what several tasks write to repartition topics, after asynchronous operators or
@@ -8,10 +28,8 @@ export class MergedOutput {
   /** Set it when a task has work in flight. Until then, records are already in order. */
   isHolding = false;
   private readonly write: (record: OutputRecord) => void;
-  private readonly held: { readonly taskId: string; readonly time: number; readonly record: OutputRecord }[] =
-    [];
-  /** By task id, the highest timestamp since the output is held. Sorting by it keeps a task's records in order. */
-  private readonly times = new Map<string, number>();
+  private readonly tasks = new Map<string, TaskOutput>();
+  private sequence = 0;
 
   constructor(write: (record: OutputRecord) => void) {
     this.write = write;
@@ -19,28 +37,33 @@ export class MergedOutput {
 
   send(taskId: string, record: OutputRecord): void {
     if (this.isHolding) {
-      const time = Math.max(this.times.get(taskId) ?? 0, record.timestamp ?? 0);
-      this.times.set(taskId, time);
-      this.held.push({ taskId, time, record });
+      const task = getOrPut(this.tasks, taskId, emptyOutput);
+      task.time = Math.max(task.time, record.timestamp ?? 0);
+      const held = { time: task.time, sequence: this.sequence++, record };
+      task.held.push(held);
+      task.minima.popWhile((earlier) => timestampOf(earlier) >= timestampOf(held));
+      task.minima.push(held);
     } else this.write(record);
   }
 
   /** Writes the records that no result of a `busy` task can precede. Without busy tasks, that is all of them. */
   release(busy: readonly string[]): void {
-    const limit = Math.min(...busy.map((id) => this.times.get(id) ?? -1));
-    const last = this.held.sort((a, b) => a.time - b.time).findLastIndex(({ time }) => time <= limit);
-    for (const { record } of this.held.splice(0, last + 1)) this.write(record);
+    const limit = Math.min(...busy.map((id) => this.tasks.get(id)?.time ?? -1));
+    const isDue = ({ time }: Held): boolean => time <= limit;
+    for (const { minima } of this.tasks.values()) minima.shiftWhile(isDue);
+    const due = [...this.tasks.values()].flatMap(({ held }) => held.shiftWhile(isDue));
+    for (const { record } of due.sort((a, b) => a.time - b.time || a.sequence - b.sequence))
+      this.write(record);
     this.isHolding = busy.length > 0;
-    if (!this.isHolding) this.times.clear();
+    if (!this.isHolding) this.tasks.clear();
   }
 
   lowestHeld(taskId: string): number {
-    const own = this.held.filter((one) => one.taskId === taskId);
-    return own.reduce((lowest, { record }) => Math.min(lowest, record.timestamp ?? -1), Infinity);
+    const lowest = this.tasks.get(taskId)?.minima.peek();
+    return lowest === undefined ? Infinity : timestampOf(lowest);
   }
 
   discard(): void {
-    this.held.length = 0;
-    this.times.clear();
+    this.tasks.clear();
   }
 }

@@ -11,6 +11,21 @@ const record = (timestamp: number, topic = 'r', key = 'k', value: Buffer | null 
 };
 
 describe('merged output', () => {
+  it('keeps the order of equal times, and knows the lowest timestamp after each partial release', () => {
+    const written: string[] = [];
+    const output = new MergedOutput(({ topic, timestamp }) => written.push(`${topic}${timestamp}`));
+    output.isHolding = true;
+    output.send('b', record(0, 'b'));
+    for (const time of [3, 1, 6, 8, 4, 9]) output.send('a', record(time, 'a'));
+    const lowest = [2, 3, 6, 8, 9].map((time) => {
+      output.send('b', record(time, 'b'));
+      output.release(['b']);
+      return output.lowestHeld('a');
+    });
+    assert.deepEqual(lowest, [1, 4, 4, 9, Infinity]);
+    assert.equal(written.join(' '), 'b0 b2 a3 a1 b3 a6 b6 a8 a4 b8 a9 b9');
+  });
+
   for (const end of ['release', 'discard'])
     it(`is sorted up to the time of the busy tasks, and forgets their times in a ${end}`, () => {
       const written: unknown[] = [];

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import { ByteReader } from '../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../base/byte-writer.ts';
+import { Fifo } from '../../../base/fifo.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { isTlsAlert } from '../../../base/tls-alert.ts';
 import type { Env } from '../../../env/env.ts';
@@ -116,7 +117,9 @@ export class BrokerConnection {
   readonly #connection: Connection;
   private readonly splitter: FrameSplitter;
   /** The requests in flight, in send order. */
-  private readonly inFlight: InFlight[] = [];
+  private readonly inFlight = new Fifo<InFlight>();
+  /** Those of `inFlight` that a broker may delay on purpose. */
+  private readonly longRunning: InFlight[] = [];
   /** The number of requests in flight that keep the process alive. */
   private awaited = 0;
   private nextCorrelationId: number;
@@ -136,7 +139,7 @@ export class BrokerConnection {
   private versions: BrokerApiVersions | undefined;
   /** Set while authentication is in progress. */
   private login: { readonly timer: Timer; readonly fail: (error: NetworkError) => void } | undefined;
-  private readonly held: Held[] = [];
+  private readonly held = new Fifo<Held>();
   /** What the broker has sent so far. Used to diagnose a lost connection. */
   private progress: Progress = 'nothing';
   private onServed: (() => void) | undefined;
@@ -322,7 +325,7 @@ export class BrokerConnection {
         this.hold({ chunks, request: requested });
         return;
       }
-      this.inFlight.push(requested);
+      this.addInFlight(requested);
       this.#connection.write(chunks);
       this.observeQueue();
     });
@@ -334,7 +337,7 @@ export class BrokerConnection {
    */
   private behindFetches(deadlineMs: number): number {
     let latestMs = deadlineMs;
-    for (const { api, deadlineMs: fetchMs } of this.inFlight) {
+    for (const { api, deadlineMs: fetchMs } of this.longRunning) {
       if (fetchMs > latestMs && (api.name === 'Fetch' || api.name === 'ShareFetch')) latestMs = fetchMs;
     }
     return latestMs;
@@ -391,9 +394,12 @@ export class BrokerConnection {
   }
 
   private isKeptBeyond(timeMs: number): boolean {
-    return this.inFlight.some(
-      ({ api, deadlineMs }) => deadlineMs > timeMs && LONG_RUNNING_APIS.has(api.name),
-    );
+    return this.longRunning.some(({ deadlineMs }) => deadlineMs > timeMs);
+  }
+
+  private addInFlight(request: InFlight): void {
+    this.inFlight.push(request);
+    if (LONG_RUNNING_APIS.has(request.api.name)) this.longRunning.push(request);
   }
 
   private hold(held: Held): void {
@@ -412,7 +418,7 @@ export class BrokerConnection {
     while (!this.isKeptBeyond(session.renewAtMs)) {
       const next = this.held.shift();
       if (next === undefined) break;
-      if (next.request !== undefined) this.inFlight.push(next.request);
+      if (next.request !== undefined) this.addInFlight(next.request);
       const hasRoom = this.#connection.write(next.chunks);
       if (next.request !== undefined) continue;
       if (hasRoom) next.taken();
@@ -422,8 +428,7 @@ export class BrokerConnection {
   }
 
   private pendingRequests(): InFlight[] {
-    if (this.held.length === 0) return this.inFlight;
-    return [...this.inFlight, ...this.held.flatMap(({ request }) => request ?? [])];
+    return [...this.inFlight.toArray(), ...this.held.toArray().flatMap(({ request }) => request ?? [])];
   }
 
   /** Extends request deadlines by the throttle time, like `InFlightRequests.incrementThrottleTime`. */
@@ -474,7 +479,7 @@ export class BrokerConnection {
 
   private take(answer: Buffer): void {
     const reader = new ByteReader(answer);
-    const request = this.inFlight[0];
+    const request = this.inFlight.peek();
     if (request === undefined) throw new MalformedError('received a response with no request in flight');
     const { api, version, correlationId } = request;
     const header = ResponseHeader.at(api.responseHeaderVersion(version)).read(reader);
@@ -485,6 +490,7 @@ export class BrokerConnection {
     }
     request.answer(reader);
     this.inFlight.shift();
+    if (this.longRunning[0] === request) this.longRunning.shift();
     if (request.isAwaited && --this.awaited === 0) this.#connection.holdProcess?.(false);
     if (this.progress !== 'more') this.progress = api.request === ApiVersionsRequest ? 'versions' : 'more';
     if (this.onServed !== undefined && !CACHED_APIS.has(api.name)) {
@@ -556,7 +562,7 @@ export class BrokerConnection {
     const isRefusal = error instanceof TlsError && this.progress === 'nothing';
     const refusal = isRefusal ? refusalOfTls(`${this.host}:${this.port}`, error) : undefined;
     const why = error?.message ?? 'the broker closed the connection';
-    const suspicion = suspectedMismatch(this.#options, this.progress, this.inFlight[0]?.api);
+    const suspicion = suspectedMismatch(this.#options, this.progress, this.inFlight.peek()?.api);
     if (refusal !== undefined) this.endWith(refusal);
     else if (suspicion === undefined) this.end('disconnected', why, error);
     else this.end('disconnected', `${why}; ${suspicion}`, error, OtherProtocolError);
@@ -577,8 +583,8 @@ export class BrokerConnection {
     else this.#connection.destroy();
     this.login?.timer.cancel();
     this.login?.fail(reason);
-    for (const { fail } of this.inFlight.splice(0)) fail(reason);
-    for (const held of this.held.splice(0)) (held.request === undefined ? held : held.request).fail(reason);
+    for (const { fail } of this.inFlight.drain()) fail(reason);
+    for (const held of this.held.drain()) (held.request === undefined ? held : held.request).fail(reason);
     this.notifyDrained();
     this.#options.onClose?.(reason);
   }

@@ -10,6 +10,8 @@ import { RecipeError } from './recipe-error.ts';
 
 /** Listing this many items costs about as much as one more request. */
 const ITEMS_PER_REQUEST = 100;
+/** The first attempt with an old listing usually finds that the previous item is completed. */
+const MIN_ATTEMPTS = 2;
 
 /** A queue item claimed by this worker. */
 export class TakenItem {
@@ -112,8 +114,10 @@ export class WorkItems {
   private readonly claims: string;
   private readonly puts: string;
   private readonly inOrder: ((places: Place[]) => Place[]) | undefined;
-  /** The last listing of a FIFO queue, less the items found deleted. No later item can precede these. */
+  /** The last listing in the order of taking, less the items found deleted. */
   private listed = new Set<string>();
+  /** The {@link orderVersion} from before that listing. */
+  private listedVersion: string | undefined;
 
   constructor(client: ZooKeeperClient, path: string, inOrder?: (places: Place[]) => Place[]) {
     this.client = client;
@@ -158,15 +162,19 @@ export class WorkItems {
   }
 
   async take(signal: AbortSignal | undefined): Promise<TakenItem> {
-    const next = await this.takeListed(signal);
+    const version = await this.orderVersion(signal);
+    const isCurrent = version !== undefined && version === this.listedVersion;
+    const next = isCurrent ? await this.takeListed(signal) : undefined;
     if (next !== undefined) return next;
     for (;;) {
       const { fired: change, watch: changed } = watchOnce();
       const items = placesAmong(await childrenIn(this.client, this.items, changed, signal));
       const claimed = new Set(await childrenIn(this.client, this.claims, changed, signal));
-      if (this.inOrder === undefined) this.listed = new Set(items.map(({ name }) => name));
-      const free = (this.inOrder?.(items) ?? items).filter(({ name }) => !claimed.has(name));
-      for (const { name } of free) {
+      const names = (this.inOrder?.(items) ?? items).map(({ name }) => name);
+      this.listed = new Set(names);
+      this.listedVersion = version;
+      const free = names.filter((name) => !claimed.has(name));
+      for (const name of free) {
         const taken = await this.claimUnlessAborted(name, signal);
         if (taken !== undefined) return taken;
       }
@@ -174,12 +182,20 @@ export class WorkItems {
     }
   }
 
+  /** Changes when an item is added that may precede the listed ones. Undefined if it is not worth a request. */
+  private async orderVersion(signal: AbortSignal | undefined): Promise<string | undefined> {
+    if (this.inOrder === undefined) return 'fifo';
+    if (this.listed.size < MIN_ATTEMPTS * ITEMS_PER_REQUEST) return undefined;
+    const stat = await withRetries(this.client, () => this.client.exists(this.items), signal);
+    // A deletion adds one to cversion and takes one from numChildren, so only creations change the sum.
+    return stat === null ? undefined : `${stat.czxid} ${stat.cversion + stat.numChildren}`;
+  }
+
   /** Takes an item of a long queue without listing it again. Gives up when a new listing is cheaper. */
   private async takeListed(signal: AbortSignal | undefined): Promise<TakenItem | undefined> {
     const { client, listed } = this;
     let attempts = Math.floor(listed.size / ITEMS_PER_REQUEST);
-    // The first attempt usually finds that the previous item is completed.
-    if (attempts < 2) return undefined;
+    if (attempts < MIN_ATTEMPTS) return undefined;
     const claimed = new Set(await childrenIn(client, this.claims, undefined, signal));
     for (const name of listed) {
       if (claimed.has(name)) continue;

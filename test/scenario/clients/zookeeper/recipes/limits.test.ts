@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import {
   Lock,
   Membership,
+  PriorityQueue,
   Queue,
   TreeCache,
   withRetries,
@@ -90,6 +91,23 @@ describe('a cache', () => {
 });
 
 describe('a long queue', () => {
+  it('with priorities is listed again only after a put', (t) =>
+    withClient(async ({ client }) => {
+      const [worker, other] = [new PriorityQueue(client, '/queue'), new PriorityQueue(client, '/queue')];
+      for (let n = 300; n > 0; n--) await other.put(Buffer.from(String(n)), n);
+      const takes = async (expected: number): Promise<void> => {
+        const item = await worker.take();
+        assert.equal(String(item.data), String(expected));
+        await item.complete();
+      };
+      for (const n of [1, 2]) await takes(n);
+      const { mock } = t.mock.method(client, 'getChildren');
+      for (const n of [3, 4, 5]) await takes(n);
+      await other.put(Buffer.from('0'), 0);
+      for (const n of [0, 6, 7]) await takes(n);
+      assert.equal(mock.calls.filter((call) => call.arguments[0] === '/queue/items').length, 1);
+    }));
+
   it('is listed once by each worker, and keeps its order when an item is returned', (t) =>
     withClient(async ({ client }) => {
       const [one, other] = [new Queue(client, '/queue'), new Queue(client, '/queue')];
