@@ -383,14 +383,10 @@ function consumerSettings(
   log: Logger,
   fromBeginning: ReadonlyMap<string, boolean>,
 ): ConsumerSettings {
-  const {
-    groupId,
-    sessionTimeout = 30_000,
-    heartbeatInterval = 3000,
-    partitionAssigners = [roundRobin],
-    staticInstanceId = null,
-  } = config;
+  const { groupId, partitionAssigners = [roundRobin], staticInstanceId = null } = config;
   if (!groupId) throw invalid('Consumer groupId must be a non-empty string.');
+  const sessionTimeout = config.sessionTimeout ?? 30_000;
+  const heartbeatInterval = config.heartbeatInterval ?? 3000;
   if (heartbeatInterval >= sessionTimeout) {
     throw invalid(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,

@@ -61,6 +61,12 @@ describe('loosely specified options of the kafkajs facade', { timeout: 120_000 }
     await assert.rejects(t.send({ acks: 'some' } as object), /Invalid acks some/);
   });
 
+  scenario('null as heartbeatInterval or sessionTimeout means the default', async (t) => {
+    await t.send();
+    await t.consume({ heartbeatInterval: null as never, sessionTimeout: null as never });
+    assert.equal(t.seen.length, 1);
+  });
+
   scenario('an invalid number is logged under the name of its option', async (t) => {
     const lines: string[] = [];
     await t.send({}, {}, { ...warningsTo(lines), connectionTimeout: '10s' } as object);
