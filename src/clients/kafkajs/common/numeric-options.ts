@@ -22,6 +22,7 @@ const CONVERSIONS = Object.entries<Conversion>({
   requestTimeout: timeLimit,
   transactionTimeout: timeLimit,
   reauthenticationThreshold: duration,
+  disconnectTimeout: duration,
   metadataMaxAge: duration,
   timeout: duration,
   maxInFlightRequests: integerFrom(0),

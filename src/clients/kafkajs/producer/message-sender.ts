@@ -74,12 +74,11 @@ export class MessageSender {
     return this.sendBy(producer, batch);
   }
 
-  /** Sends the messages of all earlier calls first, unless no broker is reachable. */
+  /** Sends the messages of all earlier calls first. */
   async close(): Promise<void> {
     const producers = [...this.producers.values()];
     this.producers.clear();
     if (producers.length === 0) return;
-    for (const producer of producers) void producer.closeInOutage();
     await Promise.all(this.tails.values());
     // A producer that is closing would refuse the messages of a deleted partition, which are sent again.
     await Promise.all(producers.map((producer) => producer.flush()));

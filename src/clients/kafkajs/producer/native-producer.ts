@@ -1,7 +1,6 @@
 import { getOrPut } from '../../../base/collections.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
-import { MetadataRequest } from '../../../wire/kafka/messages/03-metadata.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../../wire/kafka/messages/26-end-txn.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
@@ -33,10 +32,6 @@ export interface Predecessor {
 
 /** Version 5 would bump the epoch. */
 const END_TXN_VERSIONS = { min: 0, max: 4 };
-
-/** How long `disconnect` waits while no broker is reachable. Docker kills a container 10 s after SIGTERM. */
-const MAX_OUTAGE_MS = 5000;
-const OUTAGE_CHECK_INTERVAL_MS = 500;
 
 /** The native producer, with what the facade needs beyond its public methods. */
 export class NativeProducer extends Producer {
@@ -107,27 +102,10 @@ export class NativeProducer extends Producer {
     await this.initTransactions();
   }
 
-  /**
-   * Closes the producer as soon as no broker has been reachable for {@link MAX_OUTAGE_MS}. While one is, a new
-   * leader can still accept the pending messages. Resolves when the producer is closed for any reason.
-   */
-  async closeInOutage(): Promise<void> {
-    const { cluster } = this;
-    const { clock, log } = cluster.env;
-    let reachedMs = clock.monotonicMs();
-    while (clock.monotonicMs() - reachedMs < MAX_OUTAGE_MS) {
-      await cluster.backOff(OUTAGE_CHECK_INTERVAL_MS);
-      const isReachable = await cluster.requireServed(MetadataRequest).then(
-        () => true,
-        () => false,
-      );
-      if (cluster.isClosed) return;
-      if (isReachable) reachedMs = clock.monotonicMs();
-    }
-    const message = `the producer disconnected with pending calls, because no broker was reachable for ${MAX_OUTAGE_MS} ms${cluster.likelyCause}`;
-    log.warn(message);
+  /** Fails the pending calls with this message, also while `close` waits for them. */
+  abandon(message: string): void {
     this.closeNow(message);
-    await this.close({ timeoutMs: 0 });
+    void this.close({ timeoutMs: 0 });
   }
 
   /** Fails the open transaction, as the broker's rejection of an oversized message would. */

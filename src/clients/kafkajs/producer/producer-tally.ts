@@ -1,19 +1,20 @@
-import type { CloseOptions, Producer } from '../../kafka/producer/producer.ts';
+import type { CloseOptions } from '../../kafka/producer/producer.ts';
 import { ProducerMetrics, type ProducerMetricsSnapshot } from '../../kafka/producer/producer-metrics.ts';
+import type { NativeProducer } from './native-producer.ts';
 
 type Counts = Omit<ProducerMetricsSnapshot, 'clientId' | 'isClosed'>;
 
 /** Sums the metrics of all native producers that one kafkajs producer has used. */
 export class ProducerTally {
-  private readonly open = new Set<Producer>();
+  readonly open = new Set<NativeProducer>();
   private ofClosed: Counts = new ProducerMetrics().snapshot(0);
 
-  add<P extends Producer>(producer: P): P {
+  add(producer: NativeProducer): NativeProducer {
     this.open.add(producer);
     return producer;
   }
 
-  async close(producer: Producer, options?: CloseOptions): Promise<void> {
+  async close(producer: NativeProducer, options?: CloseOptions): Promise<void> {
     try {
       await producer.close(options);
     } finally {

@@ -1,4 +1,5 @@
 import type { Env } from '../../../env/env.ts';
+import type { Timer } from '../../../env/timers.ts';
 import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
 import type { Instrumentation } from '../common/instrumentation.ts';
 import { METRICS, type Measured } from '../common/measured.ts';
@@ -21,6 +22,9 @@ import type {
 import { MessageSender } from './message-sender.ts';
 import { ProducerTally } from './producer-tally.ts';
 import { Transactions } from './transactions.ts';
+
+/** Docker kills a container 10 s after SIGTERM. */
+const WARN_OF_DISCONNECT_AFTER_MS = 5000;
 
 /** Throws a KafkaJSNonRetriableError for an invalid batch. */
 function checkBatch(topicMessages: readonly TopicMessages[], acks: number, isIdempotent: boolean): void {
@@ -72,6 +76,7 @@ export class CompatProducer implements Producer {
   private readonly deps: ProducerDependencies;
   private readonly config: ProducerConfig;
   private readonly log: Logger;
+  private readonly tally = new ProducerTally();
   private readonly sender: MessageSender;
   private readonly transactions: Transactions | undefined;
   private status: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected';
@@ -79,6 +84,7 @@ export class CompatProducer implements Producer {
   private isClosed = false;
   /** The last call of `disconnect`. */
   private disconnecting: Promise<void> | undefined;
+  private disconnectTimer: Timer | undefined;
 
   /** Throws a KafkaJSNonRetriableError for an invalid configuration. */
   constructor(deps: ProducerDependencies, config: ProducerConfig) {
@@ -99,14 +105,14 @@ export class CompatProducer implements Producer {
       outageRetries: deps.retry.retries ?? undefined,
       isIdempotent: idempotent,
       maxInFlightRequests: config.maxInFlightRequests,
-      tally: new ProducerTally(),
+      tally: this.tally,
     };
     this.sender = new MessageSender(senderParts);
     const { transactionalId, transactionTimeout = 60_000 } = config;
     if (transactionalId) {
       this.transactions = new Transactions({
         sender: this.sender,
-        tally: senderParts.tally,
+        tally: this.tally,
         transactionalId,
         transactionTimeoutMs: transactionTimeout,
         connect: () => this.#connectCluster(),
@@ -118,7 +124,7 @@ export class CompatProducer implements Producer {
       metrics: () => ({
         clientId: deps.cluster.options.config.clientId ?? DEFAULT_CLIENT_ID,
         isClosed: this.isClosed,
-        ...senderParts.tally.counts,
+        ...this.tally.counts,
       }),
     };
     this[METRICS] = { producer };
@@ -187,10 +193,33 @@ export class CompatProducer implements Producer {
   }
 
   async #close(earlier: Promise<void> | undefined): Promise<void> {
-    await Promise.all([earlier, this.transactions?.close(), this.sender.close()]);
+    this.disconnectTimer ??= this.#startDisconnectTimer();
+    try {
+      await Promise.all([earlier, this.transactions?.close(), this.sender.close()]);
+    } finally {
+      this.disconnectTimer?.cancel();
+      this.disconnectTimer = undefined;
+    }
     await this.deps.cluster.disconnect();
     this.status = 'disconnected';
     this.deps.instrumentation.emit(this.events.DISCONNECT);
+  }
+
+  #startDisconnectTimer(): Timer {
+    const { timers } = this.deps.env;
+    const timeoutMs = this.config.disconnectTimeout ?? undefined;
+    if (timeoutMs === undefined) {
+      return timers.after(WARN_OF_DISCONNECT_AFTER_MS, () =>
+        this.log.warn(
+          "producer#disconnect is waiting for the brokers to complete earlier sends or end a transaction. To reject those calls instead, set the producer's disconnectTimeout",
+        ),
+      );
+    }
+    return timers.after(timeoutMs, () => {
+      const message = `the producer disconnected with pending calls after its disconnectTimeout of ${timeoutMs} ms`;
+      this.log.warn(message);
+      for (const producer of this.tally.open) producer.abandon(message);
+    });
   }
 
   #check(batch: ProducerBatch, isIdempotent: boolean): void {

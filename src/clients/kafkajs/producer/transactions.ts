@@ -76,7 +76,6 @@ export class Transactions {
     // The caller of `commit` or `abort` gets its error.
     else await own?.ending?.catch(() => this.giveUp(own));
     if (own !== undefined) this.release(own);
-    void this.producer?.closeInOutage();
     await this.retire();
   }
 

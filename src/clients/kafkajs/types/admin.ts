@@ -1,7 +1,6 @@
 import type {
   ConnectEvent,
   DisconnectEvent,
-  InstrumentationEvent,
   PartitionMetadata,
   PartitionOffset,
   RemoveInstrumentationEventListener,
@@ -22,7 +21,6 @@ import type {
 import type { KafkaJSProtocolError } from './errors.ts';
 import type { GroupDescriptions, GroupOverview } from './groups.ts';
 import type { Logger } from './logging.ts';
-import type { IfUnion, Untyped } from './loose.ts';
 
 export interface AdminConfig {
   retry?: RetryOptions;
@@ -245,11 +243,6 @@ export type Admin = {
     timeout?: number;
   }): Promise<ListPartitionReassignmentsResponse>;
   logger(): Logger;
-  /** One listener for several events. */
-  on<E extends keyof AdminEventMap>(
-    eventName: E & IfUnion<E>,
-    listener: (event: InstrumentationEvent<Untyped>) => void,
-  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof AdminEventMap>(
     eventName: E,
     listener: (event: AdminEventMap[E]) => void,

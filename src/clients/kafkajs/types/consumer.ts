@@ -18,7 +18,6 @@ import type {
 } from './common.ts';
 import type { GroupDescription } from './groups.ts';
 import type { Logger } from './logging.ts';
-import type { IfUnion, Untyped } from './loose.ts';
 
 export interface ConsumerConfig {
   groupId: string;
@@ -243,11 +242,6 @@ export type Consumer = {
   pause(topics: Array<{ topic: string; partitions?: number[] }>): void;
   paused(): TopicPartitions[];
   resume(topics: Array<{ topic: string; partitions?: number[] }>): void;
-  /** One listener for several events. */
-  on<E extends keyof ConsumerEventMap>(
-    eventName: E & IfUnion<E>,
-    listener: (event: InstrumentationEvent<Untyped>) => void,
-  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof ConsumerEventMap>(
     eventName: E,
     listener: (event: ConsumerEventMap[E]) => void,

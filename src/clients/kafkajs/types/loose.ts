@@ -3,9 +3,6 @@
 /** A value that kafkajs declares as `any`. Programs use it without a check, so `unknown` would not compile. */
 export type Untyped = any;
 
-/** `unknown` if `T` is a union, and `never` if it is a single type. */
-export type IfUnion<T, All = T> = T extends unknown ? ([All] extends [T] ? never : unknown) : never;
-
 // Unlike a union of numbers, an enum accepts any `number`. It matches the enum of kafkajs that has its name.
 export declare enum logLevel {
   NOTHING = 0,

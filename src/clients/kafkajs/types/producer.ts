@@ -1,7 +1,6 @@
 import type {
   ConnectEvent,
   DisconnectEvent,
-  InstrumentationEvent,
   Message,
   Offsets,
   PartitionMetadata,
@@ -13,7 +12,7 @@ import type {
 } from './common.ts';
 import type { CompressionTypes } from './constants.ts';
 import type { Logger } from './logging.ts';
-import type { CompressionTypes as CompressionEnum, IfUnion, Untyped } from './loose.ts';
+import type { CompressionTypes as CompressionEnum } from './loose.ts';
 
 export interface PartitionerArgs {
   topic: string;
@@ -34,6 +33,8 @@ export interface ProducerConfig {
   transactionalId?: string;
   transactionTimeout?: number;
   maxInFlightRequests?: number;
+  /** Not in kafkajs: after this many ms, `disconnect` rejects the pending calls. By default, it waits for them. */
+  disconnectTimeout?: number;
 }
 
 export interface ProducerRecord {
@@ -100,11 +101,6 @@ export type Producer = Sender & {
   disconnect(): Promise<void>;
   isIdempotent(): boolean;
   readonly events: ProducerEvents;
-  /** One listener for several events. */
-  on<E extends keyof ProducerEventMap>(
-    eventName: E & IfUnion<E>,
-    listener: (event: InstrumentationEvent<Untyped>) => void,
-  ): RemoveInstrumentationEventListener<E>;
   on<E extends keyof ProducerEventMap>(
     eventName: E,
     listener: (event: ProducerEventMap[E]) => void,

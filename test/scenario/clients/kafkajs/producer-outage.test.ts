@@ -48,9 +48,12 @@ describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }
   });
 
   for (const kind of ['a send', 'the first send to a topic', 'a send in a transaction']) {
-    scenario(`disconnect rejects ${kind} after 5 s without a broker`, ['c'], async (t) => {
+    scenario(`disconnect rejects ${kind} after disconnectTimeout`, ['c'], async (t) => {
       const isTransaction = kind === 'a send in a transaction';
-      const producer = await t.producer(isTransaction ? { transactionalId: t.name } : { idempotent: true });
+      const producer = await t.producer({
+        disconnectTimeout: 5000,
+        ...(isTransaction ? { transactionalId: t.name } : { idempotent: true }),
+      });
       const sender = isTransaction ? await producer.transaction() : producer;
       await sender.send({ ...record(t, 'a'), topic: 'other' });
       await during(t, async () => {
@@ -59,7 +62,7 @@ describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }
         const startMs = t.world.sim.nowMs;
         await Promise.all([producer.disconnect(), rejected]);
         const ms = t.world.sim.nowMs - startMs;
-        assert.ok(ms >= 5000 && ms < 8000, `took ${ms} ms`);
+        assert.ok(ms >= 5000 && ms < 5100, `took ${ms} ms`);
       });
       await producer.connect();
       const next = isTransaction ? await producer.transaction() : undefined;
@@ -68,18 +71,43 @@ describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }
     });
   }
 
-  scenario('disconnect waits for a leader while another broker is reachable', ['a', 'b'], async (t) => {
-    await t.world.cluster.startBroker(2);
-    await t.world.sim.advance(1000);
-    const producer = await t.producer();
-    await producer.send(record(t, 'a'));
-    let done: unknown;
-    await during(t, () => {
-      done = Promise.all([producer.send(record(t, 'b')), producer.disconnect()]);
-      return t.world.sim.advance(20_000);
+  for (const end of ['commit', 'abort'] as const) {
+    scenario(`disconnect rejects a pending ${end} after disconnectTimeout`, [], async (t) => {
+      const producer = await t.producer({ transactionalId: t.name, disconnectTimeout: 1000 });
+      const transaction = await producer.transaction();
+      await transaction.send(record(t, 'a'));
+      await during(t, async () => {
+        const startMs = t.world.sim.nowMs;
+        await Promise.all([assert.rejects(transaction[end]()), producer.disconnect()]);
+        assert.ok(t.world.sim.nowMs - startMs < 1100, `took ${t.world.sim.nowMs - startMs} ms`);
+      });
     });
-    await done;
-  });
+  }
+
+  scenario(
+    'by default, disconnect delivers a send after an outage, and warns once',
+    ['a', 'b'],
+    async (t) => {
+      const lines: string[] = [];
+      const producer = await t.producer(
+        {},
+        {
+          logCreator:
+            () =>
+            ({ log }) =>
+              lines.push(log.message),
+        },
+      );
+      await producer.send(record(t, 'a'));
+      let done: unknown;
+      await during(t, () => {
+        done = Promise.all([producer.send(record(t, 'b')), producer.disconnect(), producer.disconnect()]);
+        return t.world.sim.advance(20_000);
+      });
+      await done;
+      assert.equal(lines.filter((line) => line.includes('disconnectTimeout')).length, 1);
+    },
+  );
 
   scenario('a frozen bootstrap broker does not block the first send to a topic', ['a'], async (t) => {
     const { cluster, sim } = t.world;

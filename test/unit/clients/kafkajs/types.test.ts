@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { KafkaConfig } from 'kafkajs';
 import * as facade from '../../../../src/clients/kafkajs/index.ts';
+import type { Untyped } from '../../../../src/clients/kafkajs/types/loose.ts';
 
 // The build checks that these lines compile.
 describe('the types of the kafkajs facade', () => {
@@ -26,7 +27,10 @@ describe('the types of the kafkajs facade', () => {
     const producer = new facade.Kafka({ brokers: [], logLevel: level }).producer();
     const names: facade.ValueOf<facade.ProducerEvents>[] = Object.values(producer.events);
     const seen: string[] = [];
-    for (const name of names) producer.on(name, ({ type, payload }) => seen.push(payload?.apiName ?? type));
+    for (const name of names)
+      producer.on(name, ({ type, payload }: facade.InstrumentationEvent<Untyped>) =>
+        seen.push(payload?.apiName ?? type),
+      );
     await producer.disconnect();
     assert.deepEqual(seen, ['producer.disconnect']);
   });
