@@ -10,7 +10,7 @@ import { compileSnippets, installPackage } from '../../../support/docs/snippets.
 import type { Context, Scenario } from '../../scenario.ts';
 
 const SWITCH = 'docs/clients/migrating-from-kafkajs.md';
-const ADDONS = 'docs/getting-started/native-addons.md';
+const ADDONS = 'docs/operations/native-addons.md';
 const BUNS = ['1.3.5', '1.5.0'];
 
 interface Project {
