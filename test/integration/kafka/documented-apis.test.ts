@@ -36,14 +36,14 @@ async function advertised(settings: Record<string, string> = {}): Promise<Map<nu
   }
 }
 
-it('docs/reference/compatibility.md says of every API what 3.9.1 advertises in ZooKeeper mode, and what we do', async () => {
+it('docs/reference/compatibility.md lists the APIs whose versions differ from those of 3.9.1 in ZooKeeper mode', async () => {
   const exchanges = goldenJson<Record<string, { response: { apiKeys: Range[] } }>>(
     'kafka/api-versions-3.9-zk.json',
   );
   const apache = rangesByKey(exchanges['v3']?.response.apiKeys ?? []);
   const ours = await advertised();
   const rows = Object.values(ApiKey)
-    .filter((key) => apache.has(key) || ours.has(key))
+    .filter((key) => apache.get(key) !== ours.get(key))
     .map(
       (key) => `| ${key} | ${apis.get(key)?.name} | ${apache.get(key) ?? '-'} | ${ours.get(key) ?? '-'} |`,
     );
