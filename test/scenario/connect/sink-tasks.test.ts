@@ -123,6 +123,50 @@ describe('a sink task', () => {
     assert.deepEqual([seen, [...bench.topicsUsed]], [40, ['in-1']]);
   });
 
+  for (const slowStep of ['put', 'unbuffered put', 'interrupted put', 'flush'] as const) {
+    withTasks(`keeps its partitions in a rebalance until a slow ${slowStep} has ended`, async (bench) => {
+      await bench.admin.createTopics([{ name: 'in', partitions: 2 }]);
+      const durable: string[] = [];
+      let hasBegun = false;
+      const waitOnce = async () => {
+        if (hasBegun) return;
+        hasBegun = true;
+        await bench.wait(4000);
+      };
+      const plugin = sinkConnector({
+        name: 'store',
+        config: {},
+        open() {
+          const isBuffered = slowStep !== 'unbuffered put';
+          const written: string[] = isBuffered ? [] : durable;
+          const flush = async () => {
+            if (slowStep === 'flush') await waitOnce();
+            durable.push(...written.splice(0));
+          };
+          return {
+            async put(records, _signal, interrupt) {
+              written.push(...records.map(({ value }) => String(value)));
+              if (slowStep !== 'flush') await waitOnce();
+              if (slowStep === 'interrupted put') interrupt?.throwIfAborted();
+            },
+            ...(isBuffered && { flush }),
+          };
+        },
+      });
+      const [host, settings] = [bench.host([plugin]), { ...SETTINGS, topics: 'in' }];
+      await send(bench, numbers(10), 'in');
+      bench.start(host, settings);
+      await bench.until(() => hasBegun);
+      const topicsOfSecond = new Set<string>();
+      bench.start(host, settings, { taskId: 1, onTopic: (topic) => topicsOfSecond.add(topic) });
+      await bench.wait(6000);
+      await send(bench, numbers(10, 10), 'in');
+      await bench.until(() => new Set(durable).size === 20);
+      assert.deepEqual(durable.toSorted(), numbers(20).sort());
+      assert.deepEqual([...topicsOfSecond], ['in']);
+    });
+  }
+
   withTasks('finds a new topic that matches topics.regex within seconds', async (bench) => {
     let seen = 0;
     const { plugins } = store(() => ++seen);

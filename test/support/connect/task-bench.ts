@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pause } from '../../../src/base/pause.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
@@ -13,6 +14,7 @@ import type { TaskOptions, TaskReport } from '../../../src/connect/tasks/session
 import { TaskRunner } from '../../../src/connect/tasks/task-runner.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { ClusterSimulation } from '../kafka/cluster-simulation.ts';
+import { SinkInvariant } from './sink-invariant.ts';
 
 const CONNECTION = { bootstrapServers: 'broker-1:9092' };
 const BROKER = {
@@ -42,6 +44,7 @@ export class TaskBench {
   readonly reports: TaskReport[] = [];
   builtIn: Plugin[] = [];
   readonly topicsUsed = new Set<string>();
+  readonly sinks = new SinkInvariant();
 
   constructor(broker: Settings = {}) {
     this.cluster = new ClusterSimulation(1, { ...BROKER, ...broker });
@@ -51,6 +54,7 @@ export class TaskBench {
   }
 
   host(plugins: readonly Plugin[], settings: Settings = {}, env: Env = this.env): TaskHost {
+    const observed = plugins.map((plugin) => (plugin.kind === 'sink' ? this.sinks.observe(plugin) : plugin));
     return {
       env,
       groupId: 'g',
@@ -62,7 +66,7 @@ export class TaskBench {
         'offset.flush.interval.ms': '200',
         ...settings,
       },
-      plugins: new PluginTable([...plugins, ...this.builtIn]),
+      plugins: new PluginTable([...observed, ...this.builtIn]),
       resolvePath: (path) => path,
     };
   }
@@ -131,11 +135,13 @@ export function withTasks(
     const bench = new TaskBench(broker);
     bench.builtIn = await preload();
     const { cluster } = bench;
-    await cluster.run(1, async () => {
+    const run = cluster.run(1, async () => {
       await bench.admin.createTopics([{ name: 'offsets', partitions: 2 }, { name: 'data' }]);
       await body(bench);
       cluster.sim.host('client').kill();
     });
+    // A violation takes precedence over the test's own failure, which it may have caused.
+    await run.finally(() => assert.deepEqual(bench.sinks.violations, []));
   });
 }
 
