@@ -56,7 +56,7 @@ const CHANGED_OUTPUT: readonly ChangedOutput[] = [
 ];
 
 /**
- * Pages that start their own registry on port 8081 after `streamkeeper start`. Programs of release 3 expect the
+ * A break: these pages start their own registry on port 8081 after `streamkeeper start`. Programs of release 3 expect the
  * built-in registry on that port, so both cannot work. These pages run with the flag that upgrading.md names.
  */
 const WITH_OWN_REGISTRY: readonly string[] = [

@@ -45,7 +45,14 @@ describe('the tests of earlier releases', () => {
 
   it('may fail only as an exception says, and must then fail', () => {
     const exceptions = [
-      { releases: [4], file: 'a.test.ts', test: 'sends', failure: 'old text', reason: 'reworded' },
+      {
+        kind: 'compatible change' as const,
+        releases: [4],
+        file: 'a.test.ts',
+        test: 'sends',
+        failure: 'old text',
+        reason: 'reworded',
+      },
     ];
     const problemsOf = (outcome: { failure?: string }) => {
       const results = [{ path: 'test/a.test.ts', name: 'sends', ...outcome }];

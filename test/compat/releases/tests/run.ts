@@ -85,9 +85,11 @@ async function testRelease(
   const isWhole = requested.length === all.length;
   const due = exceptions.filter(({ file }) => isWhole || paths.some((path) => path.endsWith(file)));
   report(unusedExceptions(results, due));
-  const reasons = results.flatMap((result) => exceptions.find((each) => covers(each, result))?.reason ?? []);
-  for (const [reason, count] of countEach(reasons)) say(`${count} excepted: ${reason}`);
-  const counts = `${passedOf(resultsByFile.flat())} in ${paths.length} of ${requested.length} files, ${compileErrors.length} compile errors, ${reasons.length} excepted`;
+  const excepted = results.flatMap((result) => exceptions.find((each) => covers(each, result)) ?? []);
+  const reasons = excepted.map(({ kind, reason }) => `${kind}: ${reason}`).sort();
+  const breaks = excepted.filter(({ kind }) => kind === 'break').length;
+  for (const [reason, count] of countEach(reasons)) say(`${count} excepted as a ${reason}`);
+  const counts = `${passedOf(resultsByFile.flat())} in ${paths.length} of ${requested.length} files, ${compileErrors.length} compile errors, ${excepted.length} excepted, ${breaks} of them for breaks`;
   say(counts);
   return `release ${release}: ${counts}`;
 }

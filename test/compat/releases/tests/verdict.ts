@@ -2,6 +2,7 @@ import type { Result } from './reporter.ts';
 
 /** A test of earlier releases that fails today, or a compile error in one of their files. */
 export interface Exception {
+  readonly kind: 'break' | 'correction' | 'compatible change';
   readonly releases: readonly number[];
   /** The end of the file's path. */
   readonly file: string;
