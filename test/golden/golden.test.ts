@@ -9,9 +9,14 @@ function checkAll(directory: GoldenDirectory): void {
     if (!goldenChecks.some((check) => check.matches(path))) continue;
     test(path, async () => {
       const result = await checkFile(directory.file(path), goldenChecks);
-      assert(result !== undefined && result.passed > 0, 'the file holds nothing to check');
+      assert(result !== undefined, `no check applies to ${path}`);
       const shown = result.failures.slice(0, 5).map(({ label, error }) => `${label}: ${String(error)}`);
-      assert.equal(result.failures.length, 0, shown.join('\n'));
+      const failed = result.failures.length;
+      assert(
+        failed === 0,
+        [`${failed} of ${failed + result.passed} cases of ${path} failed`, ...shown].join('\n'),
+      );
+      assert(result.passed > 0, `${path} has no cases`);
     });
   }
 }

@@ -3,8 +3,10 @@ import { createNodeLog } from '../../src/env/node/node-log.ts';
 import { SimulatedClock } from '../../src/lab/simulated/simulated-clock.ts';
 import { openSimulatedLab as open } from '../../src/lab/simulated/simulated-lab.ts';
 import { ConsoleCaller } from './console.ts';
+import { turnsUntil } from './settle.ts';
 
 const FRAME_MS = 250;
+const MAX_FRAMES = 2000;
 
 /** The lab of the HTML file, without a browser. It holds no resources, and its time passes only on request. */
 export async function openSimulatedLab() {
@@ -25,7 +27,12 @@ export async function openSimulatedLab() {
     let isSettled = false;
     void Promise.allSettled([work]).then(() => (isSettled = true));
     await idle();
-    while (!isSettled) await tick(FRAME_MS);
+    await turnsUntil(
+      'the promise settles while the lab runs',
+      () => isSettled,
+      () => tick(FRAME_MS),
+      MAX_FRAMES,
+    );
     return work;
   };
   const simulation: LabSimulation = {

@@ -1,6 +1,6 @@
 import type { Clock } from '../../src/env/clock.ts';
 import type { Timer, Timers } from '../../src/env/timers.ts';
-import { settle } from './settle.ts';
+import { settle, turnsUntil } from './settle.ts';
 
 interface Waiting {
   readonly atMs: number;
@@ -93,9 +93,14 @@ export async function inTurns<T>(time: VirtualTime, promise: Promise<T>): Promis
     isSettled = true;
   };
   promise.then(mark, mark);
-  while (!isSettled) {
+  const turn = async (): Promise<void> => {
     await settle();
     time.advance(0);
-  }
+  };
+  await turnsUntil(
+    'the promise settles. It has missed a wake-up, or needs time to pass',
+    () => isSettled,
+    turn,
+  );
   return promise;
 }

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { it, type TestContext } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nodeThreads } from '../../../src/env/node/node-threads.ts';
 import { nodeTimers } from '../../../src/env/node/node-timers.ts';
 import { summarizeBatches, summaryAt } from '../../../src/kafka/replica/batch-summaries.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { until } from '../../../tools/until.ts';
 import { builtUrl } from '../../support/built.ts';
 
 const BATCHES = Buffer.concat(
@@ -28,9 +28,10 @@ function open(t: TestContext, bundle = 'validation-worker') {
   const task = { bundle, run: summarizeBatches };
   const pool = nodeThreads(1, { ...nodeTimers, every }).pool(task, (error) => failures.push(error));
   t.after(() => pool.close());
-  const started = async () => {
-    while (!pool.accepts(true) && failures.length === 0) await nextTurn();
-  };
+  const started = () =>
+    until('the thread has started or failed', () => pool.accepts(true) || failures.length > 0, {
+      everyMs: 1,
+    });
   return { pool, failures, idleChecks, started };
 }
 

@@ -3,12 +3,15 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it, mock } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { writeAsync } from '../../../src/env/off-thread.ts';
 import { replaceFileAsync } from '../../../src/storage/replace-file.ts';
+import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { testBatch } from '../../support/kafka/log-batches.ts';
 import { loadedManager, logEnv } from '../../support/kafka/log-env.ts';
+import { turnsUntil } from '../../support/settle.ts';
 
 describe('a directory whose disk has stalled', () => {
   let workspace: Workspace;
@@ -87,7 +90,7 @@ describe('a directory whose disk has stalled', () => {
         log.roll();
       }
     }
-    while (held.length === 0) await new Promise(setImmediate);
+    await until('a sync has started', () => held.length > 0, { everyMs: 1 });
     // Later fsyncs complete, and those that have started keep their threads.
     mock.restoreAll();
     syncBuiltinESMExports();
@@ -104,7 +107,13 @@ describe('a directory whose disk has stalled', () => {
     const inTurn = mock.method(fs, 'writevSync');
     const { held, end } = stallSyncs();
     const names = disk.syncDirectoryAsync(workspace.path);
-    while (held.length === 0) await new Promise(setImmediate);
+    // `until` has no deadline while `performance.now` is mocked.
+    await turnsUntil(
+      'a sync has started',
+      () => held.length > 0,
+      () => delay(1),
+      30_000,
+    );
     nowMs = 100;
     const file = disk.open(join(workspace.path, 'log'), 'create');
     const checkpoint = join(workspace.path, 'checkpoint');
@@ -144,10 +153,10 @@ describe('a directory whose disk has stalled', () => {
     const writes = mock.method(fs, 'write');
     syncBuiltinESMExports();
     let writing: Promise<void> | undefined;
-    while (writing === undefined) {
-      await new Promise(setImmediate);
+    await until('the file accepts a durable write', () => {
       writing = file.writeDurably?.(Buffer.from('yes'), 2);
-    }
+      return writing !== undefined;
+    });
     const info = fs.readFileSync(`/proc/self/fdinfo/${writes.mock.calls[0]?.arguments[0]}`, 'utf8');
     const flags = Number.parseInt(/^flags:\s+(\d+)/m.exec(info)?.[1] ?? '', 8);
     file.close();

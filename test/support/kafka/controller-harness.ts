@@ -12,7 +12,7 @@ import type { Broker, PartitionLeadership, ReplicaAssignment } from '../../../sr
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { TopicPartition } from '../../../src/wire/kafka/topic-partition.ts';
 import { recordedLog } from '../recorded-log.ts';
-import { settle } from '../settle.ts';
+import { settle, turnsUntil } from '../settle.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { checkController, StoreRequests } from './controller-invariants.ts';
 import { MemoryControllerStore } from './memory-controller-store.ts';
@@ -205,15 +205,17 @@ export class ControllerHarness {
 
   /** Lets the controller finish its work, checks the invariants, and returns the effects since the last call. */
   async settle(): Promise<Record<string, string[]>> {
-    for (;;) {
+    let isIdle = false;
+    const turn = async (): Promise<void> => {
       await this.controller.idle();
       await settle();
-      if (!this.#requests.isIdle) continue;
+      if (!this.#requests.isIdle) return;
       const due = this.#responses.filter(({ brokerId }) => !this.silent.has(brokerId));
-      if (due.length === 0) break;
+      isIdle = due.length === 0;
       this.#responses = this.#responses.filter((response) => !due.includes(response));
       for (const { deliver } of due) deliver();
-    }
+    };
+    await turnsUntil('the controller has sent all its requests', () => isIdle, turn);
     assert.deepEqual(this.#requests.violations, []);
     if (!this.isStateForced) checkController(this.controller, this.store, this.#connected);
     return Object.fromEntries(Object.entries(this.effects).map(([kind, lines]) => [kind, lines.splice(0)]));

@@ -9,6 +9,7 @@ import { tumbling } from '../../../src/streams/operators/windows/windows.ts';
 import { timeWindowedSerde } from '../../../src/streams/state/windowed-serdes.ts';
 import { decodeOffsetMetadata, encodeOffsetMetadata } from '../../../src/streams/task/offset-metadata.ts';
 import { testStreams } from '../../../src/streams/testing/test-streams.ts';
+import { turnsUntil } from '../../support/settle.ts';
 import { records, taskOf } from '../../support/streams/task.ts';
 
 const text = { key: stringSerde, value: stringSerde };
@@ -193,7 +194,10 @@ describe('a streams task', () => {
     const { task, values } = taskOf(copy, { processing: { onError: 'skip' }, backOff: async () => {} });
     task.start([]);
     task.add('a', records('a', ['k', '1', 1], ['k', '2', 2]));
-    while (task.buffered('a') > 0) if (task.process(9) === 0) await nextTurn();
+    const turn = async () => {
+      if (task.process(9) === 0) await nextTurn();
+    };
+    await turnsUntil('the records are processed', () => task.buffered('a') === 0, turn);
     await task.flush();
     assert.deepEqual(values(), ['1', '2']);
 

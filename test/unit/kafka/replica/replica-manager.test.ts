@@ -25,8 +25,18 @@ import {
   TOPIC_ID,
 } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
-import { settle } from '../../../support/settle.ts';
+import { settle, turnsUntil } from '../../../support/settle.ts';
+import type { VirtualTime } from '../../../support/virtual-time.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
+
+function untilAnswered(time: VirtualTime, outcomes: readonly { value: unknown }[], beforeTurn = () => {}) {
+  const isDone = () => outcomes.every(({ value }) => value !== 'waiting');
+  return turnsUntil('the appends are answered', isDone, () => {
+    beforeTurn();
+    time.advance(0);
+    return settle();
+  });
+}
 
 describe('a batch that is small and decompresses to a large size', () => {
   const large = () =>
@@ -44,16 +54,12 @@ describe('a batch that is small and decompresses to a large size', () => {
     );
     assert.deepEqual(offsetOf(send(replicas, B, testBatch())), [0]);
     let turns = 0;
-    for (; outcomes[0]?.value === 'waiting'; turns++) {
-      env.time.advance(0);
-      await settle();
-      if (outcomes[0].value === 'waiting') assert.equal(logOf(replicas).logEndOffset, 0);
-    }
+    await untilAnswered(env.time, outcomes.slice(0, 1), () => {
+      turns++;
+      assert.equal(logOf(replicas).logEndOffset, 0);
+    });
     assert.ok(turns > 10, `${turns} turns`);
-    for (; outcomes[3]?.value === 'waiting'; turns++) {
-      env.time.advance(0);
-      await settle();
-    }
+    await untilAnswered(env.time, outcomes);
     assert.deepEqual(outcomes.map(offsetOf), [[0], [1], [2], [3]]);
     assert.deepEqual(offsetOf(send(replicas, A, testBatch())), [4], 'nobody waits any more');
   });
@@ -95,10 +101,7 @@ describe('large batches for many partitions in one request', () => {
     const done = partitions.filter((each) => logOf(replicas, each).logEndOffset > 0);
     assert.ok(done.length > 0 && done.length < 5, `${done.length} in the first turn`);
     const small = append(replicas, 1, partitions);
-    while (large.value === 'waiting' || small.value === 'waiting') {
-      env.time.advance(0);
-      await settle();
-    }
+    await untilAnswered(env.time, [large, small]);
     assert.deepEqual(
       [large, small].map(({ value }) => value !== 'waiting' && value.map(({ baseOffset }) => baseOffset)),
       [partitions.map(() => 0), partitions.map(() => 1)],
@@ -117,10 +120,7 @@ describe('large batches for many partitions in one request', () => {
     const outcome = new Outcome(replicas.append({ acks: 1, timeoutMs: 1000 }, requests));
     await lead({ leaderEpoch: 6, leader: -1 });
     await lead({ leaderEpoch: 7 }, { partition: 1, leaderEpoch: 7 });
-    while (outcome.value === 'waiting') {
-      env.time.advance(0);
-      await settle();
-    }
+    await untilAnswered(env.time, [outcome]);
     assert.deepEqual(errorsOf(outcome), [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NONE]);
   });
 });
