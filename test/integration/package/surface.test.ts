@@ -48,7 +48,6 @@ const KAFKAJS_TYPES = [
 const COMPATIBLE_WITH_1 = [
   // An overload for one listener of several events. The original signature is still the last.
   ...['Admin', 'Consumer', 'Producer'].map(
-    (name) => `kafkajs.${name}.on(1)(0) is: +kafkajs.InstrumentationEvent`,
   ),
   ...KAFKAJS_TYPES,
   ...STORAGE_FLAGS,
