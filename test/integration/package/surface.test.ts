@@ -46,9 +46,6 @@ const KAFKAJS_TYPES = [
 
 /** Differences from release 1 that break no program. */
 const COMPATIBLE_WITH_1 = [
-  // An overload for one listener of several events. The original signature is still the last.
-  ...['Admin', 'Consumer', 'Producer'].map(
-  ),
   ...KAFKAJS_TYPES,
   ...STORAGE_FLAGS,
   REGISTRY_PORT,
