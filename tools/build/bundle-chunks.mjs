@@ -2,8 +2,8 @@
 // a small file takes much longer than parsing it as part of another.
 import { resolve } from 'node:path';
 
-/** Compiled code with comments. */
-const MAX_MODULE_BYTES = 3500;
+/** Source code, with types and comments. */
+const MAX_MODULE_BYTES = 4500;
 /** Node has loaded these before it runs any program. */
 const FREE_IMPORTS = new Set([
   'node:buffer',

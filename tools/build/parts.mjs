@@ -1,5 +1,9 @@
 // The parts of the build. None needs another, so each command builds only those that it uses.
+import { availableParallelism } from 'node:os';
+
 const COMPILER = 'node_modules/typescript/bin/tsc';
+/** Each checker resolves the shared types again, so the default of four wastes time on fewer cores. */
+const CHECKERS = String(Math.min(4, availableParallelism()));
 
 /** `command` has Node's arguments, `inputs` the folders that it reads, and `outputs` the folders that it writes. */
 export const PARTS = {
@@ -22,7 +26,7 @@ export const PARTS = {
   },
   // A module for each source file, for tests, tools and benchmarks. Only this part checks types.
   modules: {
-    command: [COMPILER, '-p', 'tsconfig.json'],
+    command: [COMPILER, '-p', 'tsconfig.json', '--checkers', CHECKERS],
     inputs: ['bench', 'src', 'test', 'tools'],
     outputs: ['dist/src', 'dist/test', 'dist/tools'],
   },
