@@ -34,6 +34,9 @@ export type * from './types/sasl.ts';
 
 /** Creates producers, consumers and admin clients that share one configuration. */
 export class Kafka extends CompatKafka {
+  /** kafkajs's log level is an enum, which accepts any number. */
+  constructor(config: Omit<KafkaConfig, 'logLevel'> & { logLevel?: number });
+  constructor(config: KafkaConfig);
   constructor(config: KafkaConfig) {
     super(createNodeEnv({ logLevel: 'silent' }), config, jsonLines(nodeConsole), {
       logLevelName: environmentVariable('KAFKAJS_LOG_LEVEL'),

@@ -39,9 +39,8 @@ const STORAGE_FLAGS = [
 const KAFKAJS_TYPES = [
   // An overload. The original signature is still the last.
   'kafkajs.AuthenticationProviderArgs.saslAuthenticate(0) needs: +response',
-  // They take `any`, as in kafkajs.
+  // It takes `any`, as in kafkajs.
   'kafkajs.ISocketFactory() takes: -object',
-  'kafkajs.LoggerEntryContent[] takes: -unknown',
 ];
 
 /** Differences from release 1 that break no program. */

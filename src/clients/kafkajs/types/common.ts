@@ -2,7 +2,7 @@
 
 import type { CompressionTypes, logLevel } from './constants.ts';
 import type { logCreator } from './logging.ts';
-import type { logLevel as LevelEnum, Untyped } from './loose.ts';
+import type { Untyped } from './loose.ts';
 import type { Mechanism, SASLOptions } from './sasl.ts';
 
 export interface RetryOptions {
@@ -46,7 +46,7 @@ export interface KafkaConfig {
   retry?: RetryOptions;
   /** Creates every connection, including TLS if `ssl` is set. */
   socketFactory?: ISocketFactory;
-  logLevel?: logLevel | LevelEnum;
+  logLevel?: logLevel;
   logCreator?: logCreator;
 }
 

@@ -1,12 +1,24 @@
 /** Types for reading and replacing the kafkajs logger. */
 
 import type { logLevel } from './constants.ts';
-import type { logLevel as LevelEnum, Untyped } from './loose.ts';
+import type { Untyped } from './loose.ts';
 
 export interface LoggerEntryContent {
   readonly timestamp: string;
   readonly message: string;
-  [key: string]: Untyped;
+  logger?: Untyped;
+  error?: Untyped;
+  stack?: Untyped;
+  broker?: Untyped;
+  clientId?: Untyped;
+  groupId?: Untyped;
+  memberId?: Untyped;
+  topic?: Untyped;
+  partition?: Untyped;
+  offset?: Untyped;
+  retryCount?: Untyped;
+  retryTime?: Untyped;
+  [key: string]: unknown;
 }
 
 export interface LogEntry {
@@ -23,6 +35,6 @@ export type Logger = {
   error: (message: string, extra?: object) => void;
   warn: (message: string, extra?: object) => void;
   debug: (message: string, extra?: object) => void;
-  namespace: (namespace: string, logLevel?: logLevel | LevelEnum) => Logger;
-  setLogLevel: (logLevel: logLevel | LevelEnum) => void;
+  namespace: (namespace: string, logLevel?: logLevel) => Logger;
+  setLogLevel: (logLevel: logLevel) => void;
 };

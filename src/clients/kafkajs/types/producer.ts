@@ -12,7 +12,6 @@ import type {
 } from './common.ts';
 import type { CompressionTypes } from './constants.ts';
 import type { Logger } from './logging.ts';
-import type { CompressionTypes as CompressionEnum } from './loose.ts';
 
 export interface PartitionerArgs {
   topic: string;
@@ -42,7 +41,7 @@ export interface ProducerRecord {
   messages: Message[];
   acks?: number;
   timeout?: number;
-  compression?: CompressionTypes | CompressionEnum;
+  compression?: CompressionTypes;
 }
 
 export interface TopicMessages {
@@ -53,7 +52,7 @@ export interface TopicMessages {
 export interface ProducerBatch {
   acks?: number;
   timeout?: number;
-  compression?: CompressionTypes | CompressionEnum;
+  compression?: CompressionTypes;
   topicMessages?: TopicMessages[];
 }
 

@@ -6,20 +6,34 @@ import type { Untyped } from '../../../../src/clients/kafkajs/types/loose.ts';
 
 // The build checks that these lines compile.
 describe('the types of the kafkajs facade', () => {
-  it('accept a computed log level, any field of a log entry, and a library typed for kafkajs', () => {
+  it('accept a computed log level, the error of a log entry, and a library typed for kafkajs', () => {
     const lengths: number[] = [];
     const config: facade.KafkaConfig = {
       brokers: [],
-      logLevel: Number('1'),
       logCreator:
         () =>
         ({ log }) =>
           lengths.push(log.error?.length),
     };
-    const logger = new facade.Kafka(config satisfies KafkaConfig).logger();
+    const logger = new facade.Kafka({ ...(config satisfies KafkaConfig), logLevel: Number('1') }).logger();
     logger.error('logged', { error: 'abc' });
     logger.warn('not logged');
     assert.deepEqual(lengths, [3]);
+  });
+
+  it('let a switch on the configured log level be exhaustive', () => {
+    const isVerbose = (config: facade.KafkaConfig): boolean => {
+      switch (config.logLevel ?? facade.logLevel.INFO) {
+        case facade.logLevel.NOTHING:
+        case facade.logLevel.ERROR:
+        case facade.logLevel.WARN:
+          return false;
+        case facade.logLevel.INFO:
+        case facade.logLevel.DEBUG:
+          return true;
+      }
+    };
+    assert.equal(isVerbose({ brokers: [], logLevel: facade.logLevel.WARN }), false);
   });
 
   it('accept one listener for all events', async () => {
