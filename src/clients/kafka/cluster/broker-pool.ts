@@ -114,12 +114,8 @@ export class BrokerPool {
     return slot !== undefined && slot.failures > 0 && slot.nextAttemptMs > this.env.clock.monotonicMs();
   }
 
-  /** Closes one connection, and returns whether it was open. */
-  disconnect(nodeId: number, channel: Channel): boolean {
-    const connection = this.slots.get(`${channel} ${nodeId}`)?.open?.connection;
-    if (connection?.isOpen !== true) return false;
-    connection.close();
-    return true;
+  disconnect(nodeId: number, channel: Channel): void {
+    this.slots.get(`${channel} ${nodeId}`)?.open?.connection.close();
   }
 
   close(): void {

@@ -384,9 +384,9 @@ export class Cluster {
     return this.connect(nodeId, channel);
   }
 
-  /** @internal Closes one connection, and returns whether it was open. Its requests in flight reject. */
-  disconnect(nodeId: number, channel: Channel): boolean {
-    return this.pool.disconnect(nodeId, channel);
+  /** @internal Closes one connection. Its requests in flight reject. */
+  disconnect(nodeId: number, channel: Channel): void {
+    this.pool.disconnect(nodeId, channel);
   }
 
   /** Rejects with a {@link NetworkError} of kind `unsupported` when the brokers do not serve a request at all. */

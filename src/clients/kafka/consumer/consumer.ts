@@ -109,6 +109,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       ...settings,
       refreshed: () => this.metadataRefreshed(),
       fail: (error) => this.reader.fail(error),
+      isFetching: () => this.fetcher.isFetching,
       isHalted: () => isRefusal(this.reader.error),
     });
     const context: ConsumerContext = {

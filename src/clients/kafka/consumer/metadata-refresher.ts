@@ -9,6 +9,8 @@ import type { Subscription } from './state/subscription.ts';
 
 /** A topic that is being created is unknown for a moment. */
 const WARN_OF_MISSING_AFTER_MS = 3000;
+/** After this many refreshes, a consumer looks for a missing topic no more often than it fetches the others. */
+const MAX_PROMPT_MISSES = 5;
 
 interface RefresherOptions {
   readonly allowAutoCreateTopics: boolean;
@@ -17,6 +19,8 @@ interface RefresherOptions {
    * True while an authentication or authorization error is unreported. Refreshes pause until the next read.
    */
   readonly isHalted: () => boolean;
+  /** Whether a fetch is in flight, whose end will call `refreshIfMissing`. */
+  readonly isFetching?: () => boolean;
   readonly refreshed: () => void;
   readonly fail: (error: unknown, topic?: string) => void;
 }
@@ -46,7 +50,7 @@ export class MetadataRefresher {
 
   /** Refreshes if a topic's metadata is missing. */
   refreshIfMissing(): void {
-    if ((this.again && !this.running) || this.isMissing()) this.refresh();
+    if (!this.running && (this.again || this.isMissing())) this.refresh();
   }
 
   /** Starts a refresh. Concurrent requests are coalesced. */
@@ -87,10 +91,12 @@ export class MetadataRefresher {
       do {
         this.again = false;
         await this.request();
-        this.again ||= this.isMissing();
-        this.misses = this.again ? this.misses + 1 : 0;
-        if (this.again)
-          await pause(inBackground(this.cluster.env.timers), retryBackoffOf(this.cluster, this.misses));
+        const isIncomplete = this.again || this.isMissing();
+        this.misses = isIncomplete ? this.misses + 1 : 0;
+        if (!isIncomplete) return;
+        await pause(inBackground(this.cluster.env.timers), retryBackoffOf(this.cluster, this.misses));
+        this.again ||=
+          this.misses <= MAX_PROMPT_MISSES || !this.isMissing() || this.options.isFetching?.() !== true;
       } while (this.again && !this.cluster.isClosed && !this.options.isHalted());
     } finally {
       this.running = false;

@@ -77,6 +77,7 @@ export function retryPauseMs({ random }: Env, options: RetryOptions, failures: n
   return failures <= FAST_RETRIES || pauseMs >= MIN_BACKOFF_MS ? pauseMs : MIN_BACKOFF_MS;
 }
 
+export const DEFAULT_RETRIES = DEFAULTS.retries;
 export const INITIAL_RETRY_TIME_MS = DEFAULTS.initialRetryTime;
 
 function mayRetry(error: Error): boolean {

@@ -16,6 +16,7 @@ import { NativeCore } from './native-core.ts';
 import { OffsetCommits, type OffsetsToCommit } from './offset-commits.ts';
 import type { PausedPartitions } from './paused-partitions.ts';
 import { Seeks } from './seeks.ts';
+import { StopTimeout } from './stop-timeout.ts';
 
 /** How long `stop` waits for a join, which takes as long as the slowest member of the group. */
 const LAST_JOIN_MS = 5000;
@@ -42,6 +43,7 @@ export class GroupMember implements MembershipHost {
   readonly offsets: CommittedOffsets;
   readonly commits: OffsetCommits;
   readonly seeks: Seeks;
+  readonly stopTimeout: StopTimeout;
   readonly core: NativeCore;
   /** Partitions whose handlers must end because of a rebalance. */
   readonly revoked = new WeakSet<AssignedPartition>();
@@ -65,6 +67,7 @@ export class GroupMember implements MembershipHost {
     this.settings = settings;
     this.run = run;
     this.owner = owner;
+    this.stopTimeout = new StopTimeout(settings.env);
     const { groupId, groupInstanceId, sessionTimeoutMs, heartbeatIntervalMs, rebalanceTimeoutMs } = settings;
     const topics = [...settings.fromBeginning.keys()];
     this.subscription.kind = 'topics';
@@ -142,7 +145,8 @@ export class GroupMember implements MembershipHost {
     this.hasProgressed = true;
     this.membership.polled();
     this.takeTurn();
-    return this.membership.heartbeatIfOverdue(nowMs);
+    const overdue = this.membership.heartbeatIfOverdue(nowMs);
+    return overdue && this.stopTimeout.limit(overdue);
   }
 
   /**
@@ -277,7 +281,7 @@ export class GroupMember implements MembershipHost {
     }
     await this.commitLast();
     // A queued commit would be refused once its partition is gone.
-    await this.offsets.idle();
+    await this.stopTimeout.limit(this.offsets.idle());
     await this.lose(known);
   }
 
@@ -298,9 +302,10 @@ export class GroupMember implements MembershipHost {
     timer?.cancel();
     // A request sent after a JoinGroup on the same connection waits until the join completes.
     const { isJoining } = this.membership;
-    if (!isJoining) await this.commitLast().then(() => this.offsets.idle());
-    const left = this.membership.leave('the consumer is stopped', 'if-dynamic');
-    if (!isJoining) await left;
+    if (!isJoining) await this.commitLast().then(() => this.stopTimeout.limit(this.offsets.idle()));
+    const { memberId } = this.membership.identity;
+    const left = this.membership.leave('the consumer is stopped', 'if-dynamic').then(() => true);
+    if (!isJoining && !(await this.stopTimeout.limit(left))) this.settings.staleMemberIds.add(memberId);
     this.subscription.clear();
   }
 

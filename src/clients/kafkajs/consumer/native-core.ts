@@ -44,6 +44,7 @@ export class NativeCore {
         this.drive();
       },
       fail,
+      isFetching: () => this.fetcher.isFetching,
       isHalted: () => this.isClosed,
     });
     const log = settings.logger.namespace('ConsumerGroup');

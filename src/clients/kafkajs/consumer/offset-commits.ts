@@ -10,7 +10,9 @@ import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 import { hasType, isOfMembership } from '../common/error-kinds.ts';
 import { toKafkaJSError } from '../common/error-types.ts';
 import type { TopicOffsets } from '../types/common.ts';
+import { KafkaJSError } from '../types/errors.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
+import type { StopTimeout } from './stop-timeout.ts';
 
 /** Offsets to commit, in the shape that applications pass. */
 export interface OffsetsToCommit {
@@ -27,11 +29,8 @@ interface CommitSource {
   readonly subscription: Subscription;
   readonly membership: ClassicMembership;
   readonly offsets: CommittedOffsets;
-  readonly isStopping: boolean;
+  readonly stopTimeout: StopTimeout;
 }
-
-/** During `stop`, commits outlast a move of the coordinator, but not an outage. */
-const RETRY_WHILE_STOPPING_MS = 4000;
 
 /** kafkajs's rules for resolved offsets and commits. A partition's resolved offset is its `consumed`. */
 export class OffsetCommits {
@@ -50,8 +49,6 @@ export class OffsetCommits {
   /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves or has a batch. */
   private readonly overridden = new WeakMap<AssignedPartition, number>();
   private lastCommitMs: number;
-  /** The start of the first commit that has failed during `stop`, since the last successful one. */
-  private failingSinceMs: number | undefined;
 
   constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
     this.settings = settings;
@@ -208,8 +205,7 @@ export class OffsetCommits {
 
   private async send(topics: readonly OffsetsToCommit[], isExhausted?: Commit['isExhausted']): Promise<void> {
     const { env, counts, instrumentation, groupId } = this.settings;
-    const { subscription, membership, offsets } = this.member;
-    const startMs = env.clock.monotonicMs();
+    const { subscription, membership, offsets, stopTimeout } = this.member;
     const commits = new Map<string, Commit & { readonly owned: AssignedPartition | undefined }>();
     for (const { topic, partitions } of topics) {
       for (const { partition, offset, metadata = null } of partitions) {
@@ -221,7 +217,7 @@ export class OffsetCommits {
           metadata,
           owned,
           isValid,
-          isExhausted: (failures) => this.delaysStop(startMs) || isExhausted?.(failures) === true,
+          isExhausted,
           topicId: owned?.topicIdOf(Number(offset)),
           respondedAtMs: owned?.respondedAtMs,
           ...place,
@@ -229,10 +225,14 @@ export class OffsetCommits {
       }
     }
     if (commits.size > 0) {
-      const stored = await offsets
-        .commit(commits)
+      const stored = await stopTimeout
+        .limit(offsets.commit(commits))
         .catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
-      this.failingSinceMs = undefined;
+      if (stored === undefined)
+        throw new KafkaJSError(
+          `The commit timed out while the consumer was stopping${this.member.cluster.likelyCause}`,
+        );
+      stopTimeout.reset();
       counts.commits++;
       for (const { owned, offset } of stored) if (owned !== undefined) this.setCommitted(owned, offset);
       const { memberId, generationId: groupGenerationId } = membership.identity;
@@ -244,13 +244,6 @@ export class OffsetCommits {
       });
     }
     this.lastCommitMs = env.clock.monotonicMs();
-  }
-
-  /** Records a failed attempt of a commit. Returns whether `stop` should not wait for another. */
-  private delaysStop(startMs: number): boolean {
-    if (!this.member.isStopping) return false;
-    this.failingSinceMs ??= startMs;
-    return this.settings.env.clock.monotonicMs() - this.failingSinceMs >= RETRY_WHILE_STOPPING_MS;
   }
 
   /** The offset that a transaction has sent need not be committed again. */

@@ -5,6 +5,7 @@ import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 import { hasType } from '../common/error-kinds.ts';
 import { toKafkaJSError } from '../common/error-types.ts';
 import { Bail, createRetrier, type Retrier, retryPauseMs } from '../common/retrier.ts';
+import { shutdownTimeoutMs } from '../common/shutdown-timeout.ts';
 import { KafkaJSError, KafkaJSNotImplemented } from '../types/errors.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
@@ -322,6 +323,7 @@ export class Runner implements MemberOwner {
     const { member } = this;
     this.wake();
     if (member === undefined) return;
+    member.stopTimeout.start(shutdownTimeoutMs(this.settings.env, this.settings.retry));
     for (const { done } of [...this.active.values()]) await done;
     this.isMember = false;
     await member.leave();

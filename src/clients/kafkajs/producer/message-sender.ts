@@ -8,7 +8,7 @@ import { DeletedPartitionError } from '../../kafka/producer/missing-partitions.t
 import type { RecordMetadata as Acknowledged } from '../../kafka/producer/state/prepared-record.ts';
 import { type CompatCluster, clusterOptions, partitionsOf } from '../common/compat-cluster.ts';
 import { protocolError, toKafkaJSError } from '../common/error-types.ts';
-import { MIN_BACKOFF_MS, retryPauseMs } from '../common/retrier.ts';
+import { DEFAULT_RETRIES, MIN_BACKOFF_MS, retryPauseMs } from '../common/retrier.ts';
 import type { Message, PartitionMetadata, RetryOptions } from '../types/common.ts';
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
 import type { PartitionerArgs, ProducerBatch, RecordMetadata } from '../types/producer.ts';
@@ -42,7 +42,6 @@ interface HandedOver {
 const BATCH_BYTES = 512 * 1024;
 /** High enough that the broker decides whether a record is too large. */
 const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
-const DEFAULT_RETRIES = 5;
 /** Brokers detect duplicates among this many batches per producer. */
 const MAX_IDEMPOTENT_IN_FLIGHT = 5;
 const MIN_DELIVERY_TIMEOUT_MS = 120_000;

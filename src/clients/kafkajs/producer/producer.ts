@@ -6,6 +6,7 @@ import { METRICS, type Measured } from '../common/measured.ts';
 import { batchWithNumbers } from '../common/numeric-options.ts';
 import type { OffsetTable } from '../common/offset-table.ts';
 import { partitionerWith } from '../common/partitioners.ts';
+import { shutdownTimeoutMs } from '../common/shutdown-timeout.ts';
 import type { RetryOptions } from '../types/common.ts';
 import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
@@ -195,7 +196,9 @@ export class CompatProducer implements Producer {
   async #close(earlier: Promise<void> | undefined): Promise<void> {
     this.disconnectTimer ??= this.#startDisconnectTimer();
     try {
-      await Promise.all([earlier, this.transactions?.close(), this.sender.close()]);
+      const abortTimeoutMs =
+        this.config.disconnectTimeout ?? shutdownTimeoutMs(this.deps.env, this.deps.retry);
+      await Promise.all([earlier, this.transactions?.close(abortTimeoutMs), this.sender.close()]);
     } finally {
       this.disconnectTimer?.cancel();
       this.disconnectTimer = undefined;

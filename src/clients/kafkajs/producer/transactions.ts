@@ -69,14 +69,18 @@ export class Transactions {
     }
   }
 
-  /** Waits for a commit or abort in progress, and aborts a transaction that is open. */
-  async close(): Promise<void> {
+  /**
+   * Waits for a commit or abort in progress, and aborts a transaction that is open. If no call depends on that abort, it
+   * is left to the coordinator's transaction timeout after `abortTimeoutMs`.
+   */
+  async close(abortTimeoutMs: number): Promise<void> {
     const own = this.current;
+    const isIdle = own?.phase === 'open' && own.calls.size === 0;
     if (own?.phase === 'open') this.giveUp(own);
     // The caller of `commit` or `abort` gets its error.
     else await own?.ending?.catch(() => this.giveUp(own));
     if (own !== undefined) this.release(own);
-    await this.retire();
+    await this.retire(isIdle ? { timeoutMs: abortTimeoutMs } : {});
   }
 
   private async open(own: Current): Promise<NativeProducer> {
@@ -96,14 +100,14 @@ export class Transactions {
     return producer;
   }
 
-  private retire(): Promise<void> {
+  private retire(options: { timeoutMs?: number } = {}): Promise<void> {
     const { producer } = this;
     if (producer === undefined) return this.retiring;
     this.producer = undefined;
     // Without an epoch there is no transaction to end, and no epoch that the next producer would need to know.
     const isUnused = (producer.asPredecessor ?? this.predecessor) === undefined;
     this.retiring = this.given.tally
-      .close(producer, isUnused ? { timeoutMs: MAX_INIT_WAIT_MS } : {})
+      .close(producer, isUnused ? { timeoutMs: MAX_INIT_WAIT_MS } : options)
       .then(() => {
         this.predecessor = producer.asPredecessor ?? this.predecessor;
       });

@@ -16,6 +16,10 @@ export interface Event {
   readonly only?: 'producer' | 'consumer';
   /** The partition of the next message. Default: the one that the client already uses. */
   readonly place?: Place;
+  /** A topic that the consumer also subscribes to. */
+  readonly missingTopic?: string;
+  /** Whether a facade producer has an open transaction, and no pending call. */
+  readonly inTransaction?: true;
   readonly maxWaitMs?: number;
   /** The time from the next message until the cluster is idle. Default 1000. */
   readonly settleMs?: number;
@@ -49,6 +53,10 @@ const EVENTS = {
       ),
   },
   seek: { only: 'consumer', after: (reader) => reader.rewind(ORDERS) },
+  'missing topic': {
+    only: 'consumer',
+    missingTopic: 'absent',
+  },
   resume: {
     only: 'consumer',
     before: (reader) => reader.pause(ORDERS.topic),
@@ -90,6 +98,22 @@ const EVENTS = {
   },
   'outage of 20 s': { happen: (site) => site.outage(20_000) },
   'shutdown in an outage': { shutsDown: true, happen: (site) => site.killAll() },
+  'shutdown in an outage of 7 s': {
+    shutsDown: true,
+    happen(site) {
+      site.recovery = site.outage(7000);
+    },
+  },
+  'shutdown with all brokers frozen': {
+    only: 'consumer',
+    shutsDown: true,
+    happen: (site) => site.freezeAll(),
+  },
+  'shutdown in a transaction with all brokers frozen': {
+    only: 'producer',
+    inTransaction: true,
+    happen: (site) => site.freezeAll(),
+  },
   'shutdown with a dead leader': { shutsDown: true, happen: ({ cluster }) => cluster.kill(LEADER) },
   'shutdown with a frozen leader': { shutsDown: true, happen: (site) => site.freeze(LEADER) },
 } satisfies Record<string, Event>;

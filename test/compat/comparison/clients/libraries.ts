@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import kafkajs from 'kafkajs';
 import type { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
@@ -24,7 +25,7 @@ export interface Writer {
 
 export interface Reader {
   /** Starts to consume, or changes the subscription. */
-  subscribe(topics: string[]): Promise<void>;
+  subscribe(topics: string[], missingTopic?: string): Promise<void>;
   rewind(place: Place): void;
   pause(topic: string): void;
   resume(topic: string): void;
@@ -34,6 +35,8 @@ export interface Reader {
 /** Creates clients with default settings, except that a new group reads from the beginning. */
 export interface Library {
   writer(env: Env): Promise<Writer>;
+  /** Sends a message in a transaction that stays open. */
+  openTransaction?(env: Env, to: Place): Promise<Pick<Writer, 'close'>>;
   reader(env: Env, handle: (key: string) => Promise<void>): Reader;
 }
 
@@ -65,14 +68,21 @@ function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
         close: () => producer.disconnect(),
       };
     },
+    async openTransaction(env, { topic, partition }) {
+      const producer = kafkaOn(env).producer({ transactionalId: CLIENT_ID });
+      await producer.connect();
+      await (await producer.transaction()).send({ topic, messages: [{ partition, value: 'x' }] });
+      return { close: () => producer.disconnect() };
+    },
     reader(env, handle) {
       const consumer = kafkaOn(env).consumer({ groupId: GROUP_ID });
       let isRunning = false;
       return {
-        async subscribe(topics) {
+        async subscribe(topics, missingTopic) {
           await (isRunning ? consumer.stop() : consumer.connect());
           isRunning = true;
           await consumer.subscribe({ topics, fromBeginning: true });
+          if (missingTopic !== undefined) await assert.rejects(consumer.subscribe({ topic: missingTopic }));
           await consumer.run({ eachMessage: ({ message }) => handle(String(message.key)) });
         },
         rewind: (place) => consumer.seek({ ...place, offset: '0' }),
@@ -108,8 +118,8 @@ async function nativeLibrary(side: Side): Promise<Library> {
       });
       let isRunning = false;
       return {
-        async subscribe(topics) {
-          consumer.subscribe(topics);
+        async subscribe(topics, missingTopic) {
+          consumer.subscribe(topics.concat(missingTopic ?? []));
           // A run that fails is observed as a message that never arrives.
           if (!isRunning) void Promise.allSettled([consumer.run(({ key }) => handle(String(key)))]);
           isRunning = true;

@@ -13,6 +13,10 @@ export type Observed = {
   readonly shutdownMs: number;
   /** Whether a send that was pending at the shutdown has not been acknowledged. */
   readonly abandonsMessage: boolean;
+  /** Whether no commit has succeeded during the shutdown. */
+  readonly abandonsCommit: boolean;
+  /** The connections that `seek` or `resume` opens. Only builds report it. */
+  readonly newConnections: number;
   /** After the event. Only builds report it. */
   readonly idleRequestsPerSecond: number;
 };
@@ -33,12 +37,18 @@ export async function observe(cell: ClientsCell, side: Side, seed: number): Prom
   const observed = await site.cluster
     .run(0, async () => {
       await site.start();
-      return (cell.client === 'producer' ? observeProducer : observeConsumer)(site, cell, library);
+      const result = await (cell.client === 'producer' ? observeProducer : observeConsumer)(
+        site,
+        cell,
+        library,
+      );
+      await site.recovery;
+      return result;
     })
     .finally(restore);
   await settle();
   stopIgnoring();
-  const { idleRequestsPerSecond: _, ...ofPeer } = observed;
+  const { idleRequestsPerSecond: _, newConnections: __, ...ofPeer } = observed;
   return side.name === PEER ? ofPeer : observed;
 }
 
@@ -65,6 +75,12 @@ async function observeIdle(site: Site, cell: ClientsCell): Promise<Partial<Obser
 async function observeProducer(site: Site, cell: ClientsCell, library: Library): Promise<Partial<Observed>> {
   const { sim } = site;
   const event = eventOf(cell);
+  if (event.inTransaction) {
+    assert.ok(library.openTransaction);
+    const producer = await library.openTransaction(sim.host(CLIENT_ID).env, ORDERS);
+    await event.happen?.(site);
+    return { shutdownMs: await site.timeOf(producer.close()) };
+  }
   const startMs = sim.nowMs;
   const writer = await library.writer(sim.host(CLIENT_ID).env);
   assert.ok(await writer.send(ORDERS), 'the first send fails');
@@ -101,7 +117,7 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
   });
   for (const key of ['first', 'second', 'third']) await site.write(ORDERS, key);
   const stopTraffic = startTraffic(site, cell, () => site.write(ORDERS, 'traffic'));
-  void reader.subscribe([ORDERS.topic]);
+  void reader.subscribe([ORDERS.topic], event.missingTopic);
   const firstMs = await site.timeUntil(() => handled.has('first'));
   assert.ok(handled.delete('first'), 'the first message does not arrive');
   await sim.advance(WARM_UP_MS);
@@ -111,7 +127,8 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
     await site.timeUntil(() => handled.has('last'));
     await sim.advance(HANDLER_MS / 2);
     await event.happen?.(site);
-    return { shutdownMs: await site.timeOf(reader.close()) };
+    const { commits } = site;
+    return { shutdownMs: await site.timeOf(reader.close()), abandonsCommit: site.commits === commits };
   }
   const timeToNext = async (): Promise<number> => {
     if (cell.event === 'start') return firstMs;
@@ -124,11 +141,14 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
     void Promise.allSettled([event.after?.(reader)]);
     return site.timeUntil(() => handled.has(key), event.maxWaitMs);
   };
+  const { handshakes } = site;
   const nextMessageMs = await timeToNext();
+  const isLocal = cell.event === 'seek' || cell.event === 'resume';
+  const connections = isLocal ? { newConnections: site.handshakes - handshakes } : {};
   const idle = await observeIdle(site, cell);
   const shutdownMs = await site.timeOf(reader.close());
   stopTraffic();
-  return { nextMessageMs, ...idle, shutdownMs };
+  return { nextMessageMs, ...connections, ...idle, shutdownMs };
 }
 
 /** The time until a new member handles a message that is written as soon as the group has rebalanced. */

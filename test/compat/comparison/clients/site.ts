@@ -1,7 +1,13 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import {
+  OffsetCommitRequest,
+  type OffsetCommitResponse,
+} from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
 import { SyncGroupRequest } from '../../../../src/wire/kafka/messages/14-sync-group.ts';
+import { ApiVersionsRequest } from '../../../../src/wire/kafka/messages/18-api-versions.ts';
+import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../../support/kafka/compaction.ts';
 import { Produce } from '../../../support/kafka/pairs.ts';
@@ -24,6 +30,7 @@ const SETTINGS = {
   'group.initial.rebalance.delay.ms': '0',
   'log.cleaner.enable': 'false',
   'offsets.topic.num.partitions': '1',
+  'transaction.state.log.num.partitions': '1',
 };
 
 /** Three brokers, each with one role for the application. All sides use the working tree's. */
@@ -34,6 +41,12 @@ export class Site {
   requests = 0;
   /** The number of SyncGroup requests among them. */
   syncs = 0;
+  /** The number of ApiVersions requests among them. Each connection starts with one. */
+  handshakes = 0;
+  /** The number of commits that a coordinator has accepted. */
+  commits = 0;
+  /** The end of an outage that the application does not wait for. */
+  recovery: Promise<void> | undefined;
 
   constructor(seed: number) {
     this.cluster = new ClusterSimulation(seed, SETTINGS);
@@ -41,8 +54,17 @@ export class Site {
     this.cluster.interceptors.push((_request, { apiKey, clientId }, next) => {
       if (clientId === CLIENT_ID) this.requests += 1;
       if (apiKey === SyncGroupRequest.key) this.syncs += 1;
-      return next();
+      if (clientId === CLIENT_ID && apiKey === ApiVersionsRequest.key) this.handshakes += 1;
+      const response = next();
+      if (apiKey === OffsetCommitRequest.key) void this.countCommit(response);
+      return response;
     });
+  }
+
+  private async countCommit(response: unknown): Promise<void> {
+    const [result] = await Promise.allSettled([response as Infer<typeof OffsetCommitResponse>]);
+    if (result.status === 'fulfilled' && result.value.topics[0]?.partitions[0]?.errorCode === ErrorCode.NONE)
+      this.commits += 1;
   }
 
   async start(): Promise<void> {
@@ -56,6 +78,10 @@ export class Site {
   freeze(id: number): void {
     this.cluster.host(id).suspend();
     this.cluster.brokers.delete(id);
+  }
+
+  freezeAll(): void {
+    for (const id of BROKERS) this.freeze(id);
   }
 
   killAll(): void {

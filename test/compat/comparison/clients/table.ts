@@ -14,7 +14,8 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
   peers: [PEER],
   cachedPeers: { [PEER]: version },
   isPossible(cell) {
-    const { only = cell.client, maxWaitMs } = eventOf(cell);
+    const { only = cell.client, maxWaitMs, inTransaction } = eventOf(cell);
+    if (inTransaction && (cell.api === 'native' || cell.topic === 'busy')) return false;
     // Minutes of traffic would take too long to simulate.
     return only === cell.client && (maxWaitMs === undefined || cell.topic === 'quiet');
   },
@@ -23,6 +24,8 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
     nextAcknowledgementMs: slowerByMoreThan(1000),
     shutdownMs: slowerByMoreThan(1000),
     abandonsMessage: lessIsBetter,
+    abandonsCommit: lessIsBetter,
+    newConnections: lessIsBetter,
     // A periodic request can fall on either side of the end of the measurement.
     idleRequestsPerSecond: (value, other) => value > other + 0.25,
   },
@@ -30,9 +33,10 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
   tradeOff(cell, measure, { theirs, side }) {
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsMessage)
       return 'kafkajs abandons the pending message';
-    const isNativeConsumer = cell.api === 'native' && cell.client === 'consumer';
-    if (side === PEER && isNativeConsumer && cell.event === 'shutdown in an outage')
-      return 'kafkajs abandons the commit, which close() retries for its timeoutMs';
+    if (side === PEER && measure === 'shutdownMs' && theirs.abandonsCommit)
+      return 'kafkajs abandons the commit';
+    if (side === PEER && eventOf(cell).inTransaction)
+      return 'kafkajs leaves the transaction open, which blocks read_committed consumers until it times out';
     return undefined;
   },
 });
