@@ -3,6 +3,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import { RepeatedError } from '../../base/repeated-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
+import { NotificationQueue } from './notification-queue.ts';
 import { deleteIfExists } from './paths.ts';
 import { isZooKeeperError } from './port.ts';
 import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
@@ -44,8 +45,7 @@ export class ChangeFollower<Key> {
   readonly #env: FollowerEnv;
   readonly #zk: ZkConnection;
   readonly #followed: Followed<Key>;
-  /** The existing notifications that have been processed, with the time each was first seen. */
-  #seen = new Map<string, number>();
+  readonly #queues: readonly NotificationQueue[];
   #due: 'nothing' | 'news' | 'all' = 'nothing';
   /** Callbacks for the end of the next read. */
   readonly #waiting: (() => void)[] = [];
@@ -53,12 +53,14 @@ export class ChangeFollower<Key> {
   #isStopped = false;
   #retry: Timer | undefined;
   #purging: Timer | undefined;
-  readonly #watch = (): void => this.#want('news');
 
   constructor(env: FollowerEnv, zk: ZkConnection, followed: Followed<Key>) {
     this.#env = env;
     this.#zk = zk;
     this.#followed = followed;
+    const { queues, prefix } = followed;
+    const watch = (): void => this.#want('news');
+    this.#queues = queues.map((path) => new NotificationQueue(env, zk, { path, prefix, watch }));
   }
 
   /** Resolves after the initial load, then keeps watching. */
@@ -91,6 +93,7 @@ export class ChangeFollower<Key> {
     this.#isStopped = true;
     this.#retry?.cancel();
     this.#purging?.cancel();
+    for (const queue of this.#queues) queue.stop();
   }
 
   #want(what: 'news' | 'all'): void {
@@ -123,25 +126,13 @@ export class ChangeFollower<Key> {
     const followed = this.#followed;
     if (readsAll) await followed.ensurePaths?.();
     // Set the watches before reading, so that no change is missed.
-    const notifications = await this.#news();
+    const notifications = (await Promise.all(this.#queues.map((queue) => queue.read(readsAll)))).flat();
     const named = readsAll ? [] : await mapConcurrently(notifications, LANES, (path) => this.#about(path));
     const changed = named.filter((key) => key !== undefined);
     // An unreadable notification could refer to any key.
     const keys = readsAll || changed.length < named.length ? await followed.all() : changed;
     const once = new Map(keys.map((key) => [followed.pathOf(key), key]));
     await mapConcurrently([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
-  }
-
-  async #news(): Promise<string[]> {
-    const { queues, prefix } = this.#followed;
-    const lists = queues.map(async (queue) => {
-      const names = await this.#zk.run((session) => session.getChildren(queue, this.#watch));
-      return names.filter((name) => name.startsWith(prefix)).map((name) => `${queue}/${name}`);
-    });
-    const paths = (await Promise.all(lists)).flat();
-    const [seen, nowMs] = [this.#seen, this.#env.clock.monotonicMs()];
-    this.#seen = new Map(paths.map((path) => [path, seen.get(path) ?? nowMs]));
-    return paths.filter((path) => !seen.has(path)).sort();
   }
 
   async #about(path: string): Promise<Key | undefined> {
@@ -159,9 +150,9 @@ export class ChangeFollower<Key> {
    */
   async #purge(): Promise<void> {
     const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_TTL_MS;
-    const old = [...this.#seen].filter(([, atMs]) => atMs < sinceMs);
+    const old = this.#queues.flatMap((queue) => queue.seenBefore(sinceMs));
     try {
-      await mapConcurrently(old, LANES, ([path]) => deleteIfExists(this.#zk, path));
+      await mapConcurrently(old, LANES, (path) => deleteIfExists(this.#zk, path));
     } catch (error) {
       const { what } = this.#followed;
       if (!this.#isStopped) this.#env.log.warn(`cannot remove old notifications of ${what}`, { error });

@@ -182,12 +182,18 @@ class ClientSession implements ZooKeeperSession {
 
 type ClientWatch = NonNullable<Parameters<ZooKeeperClient['getData']>[1]>;
 
+/** The client registers a function once per znode, so a watch that is set again must be the same function. */
+const clientWatches = new WeakMap<Watch, ClientWatch>();
+
 /** Forwards only znode events. The owner learns of session events through its listener. */
 function onChange(watch: Watch | undefined): ClientWatch | undefined {
   if (watch === undefined) return undefined;
-  return ({ type }) => {
-    if (type.startsWith('node')) watch();
-  };
+  if (!clientWatches.has(watch)) {
+    clientWatches.set(watch, ({ type }) => {
+      if (type.startsWith('node')) watch();
+    });
+  }
+  return clientWatches.get(watch);
 }
 
 function toStat(stat: Omit<ZnodeStat, 'ctimeMs'> & { ctime: number }): ZnodeStat {

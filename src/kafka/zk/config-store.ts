@@ -82,7 +82,7 @@ export class ConfigStore {
     const path = entityConfigPath(type, entity);
     const data = encodeEntityConfig(config);
     const check = this.#needsController ? await controllerCheck(this.#zk, path) : undefined;
-    const notification = await this.#notification({ type, entity });
+    const notification = this.#notification({ type, entity });
     for (let tries = 1; ; tries++) {
       const found = await readNode(this.#zk, path);
       // The previous attempt may have succeeded with its response lost.
@@ -97,9 +97,10 @@ export class ConfigStore {
         else await checkedWrites(this.#zk, check, [write, notification]);
         return;
       } catch (error) {
-        if (isZooKeeperError(error, 'NONODE'))
+        if (isZooKeeperError(error, 'NONODE')) {
+          await ensurePath(this.#zk, configChangesPath);
           await ensurePath(this.#zk, path.slice(0, path.lastIndexOf('/')));
-        else if (!isZooKeeperError(error, 'BADVERSION') && !isZooKeeperError(error, 'NODEEXISTS'))
+        } else if (!isZooKeeperError(error, 'BADVERSION') && !isZooKeeperError(error, 'NODEEXISTS'))
           throw error;
       }
     }
@@ -122,7 +123,8 @@ export class ConfigStore {
     const [user = '', , client] = entity.split('/');
     const found = await readNode(this.#zk, path);
     if (before !== undefined) this.#assertUnchanged(path, found, before);
-    const notification = await this.#notification({ type, entity });
+    await ensurePath(this.#zk, configChangesPath);
+    const notification = this.#notification({ type, entity });
     // Apache's broker also notifies if the znode is missing.
     if (found === null) await this.#zk.run((session) => session.multi([notification]));
     // A znode that has gained a child meanwhile is emptied instead.
@@ -168,8 +170,7 @@ export class ConfigStore {
    * brokers keep the old configuration, and so accept a removed SCRAM credential, until their ZooKeeper
    * sessions end.
    */
-  async #notification(change: ConfigChange): Promise<ZooKeeperOp> {
-    await ensurePath(this.#zk, configChangesPath);
+  #notification(change: ConfigChange): ZooKeeperOp {
     const data = encodeConfigChange(change);
     return { op: 'create', path: configChangePath(), data, mode: 'persistentSequential' };
   }
