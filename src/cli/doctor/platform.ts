@@ -4,13 +4,13 @@ import type { OptionalModule } from '../../base/optional-module.ts';
 import { isError } from '../../base/realm.ts';
 import { cLibrary } from '../../env/node/c-library.ts';
 import { networkPaths } from '../../env/node/network-paths.ts';
+import { reusedGzip } from '../../wire/kafka/compression/gzip.ts';
 import { lz4Addon } from '../../wire/kafka/compression/lz4-block.ts';
 import { snappyAddon } from '../../wire/kafka/compression/snappy-block.ts';
 import { zlibHasZstd } from '../../wire/kafka/compression/zstd.ts';
 import { zstdProgram } from '../../wire/kafka/compression/zstd-program.ts';
 import { systemZstd } from '../../wire/kafka/compression/zstd-system.ts';
 import { reusedZstd } from '../../wire/kafka/compression/zstd-zlib.ts';
-import { reusedGzip } from '../../wire/kafka/records/decompress-borrowed.ts';
 import type { Finding } from './finding.ts';
 
 const REINSTALL = 'run npm install --include=optional on this platform';

@@ -100,18 +100,22 @@ export const REBUILT_FRAMES: readonly Frame[] = [
   ['snappy', 'two streams', 100, (body) => halves('snappy', body)],
   ['gzip', 'empty members', 100, (body) => [gzipSync('').toString('hex').repeat(3), gzipSync(body)]],
   ['gzip', 'two members', 100, (body) => halves('gzip', body)],
+  ['zstd', 'a window of 256 MiB', 1000, (body) => [ZSTD, '0090', zstdBlocks(body, 1)]],
+  ['zstd', 'a dictionary id', 1000, (body) => [ZSTD, '015807', zstdBlocks(body, 1)]],
+  ['zstd', 'blocks larger than the window', LARGE, (body) => [ZSTD, '0000', zstdBlocks(body, 5000)]],
+  ['zstd', 'two frames', 100, (body) => halves('zstd', body)],
+  ['zstd', 'a skippable frame', 100, (body) => ['502a4d18', ZEROS, compress('zstd', body, 2)]],
+];
+
+/** Damaged frames that are large enough to be decompressed in chunks. */
+export const REFUSED_FRAMES: readonly Frame[] = [
   [
     'gzip',
     'a wrong header checksum',
     200_000,
     (body) => ['1f8b08020000000000ff0000', gzipSync(body, { level: 0 }).subarray(10)],
   ],
-  ['zstd', 'a window of 256 MiB', 1000, (body) => [ZSTD, '0090', zstdBlocks(body, 1)]],
-  ['zstd', 'a dictionary id', 1000, (body) => [ZSTD, '015807', zstdBlocks(body, 1)]],
-  ['zstd', 'blocks larger than the window', LARGE, (body) => [ZSTD, '0000', zstdBlocks(body, 5000)]],
   ['zstd', 'a wrong checksum', LARGE, (body) => [ZSTD, '0458', zstdBlocks(body), ZEROS]],
-  ['zstd', 'two frames', 100, (body) => halves('zstd', body)],
-  ['zstd', 'a skippable frame', 100, (body) => ['502a4d18', ZEROS, compress('zstd', body, 2)]],
 ];
 
 /** Java reads these frames. */

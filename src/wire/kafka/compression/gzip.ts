@@ -1,7 +1,9 @@
-import { constants, createGzip, gzipSync } from 'node:zlib';
+import { constants, createGunzip, createGzip, gunzipSync, gzipSync } from 'node:zlib';
 import { OptionalModule } from '../../../base/optional-module.ts';
+import { isErrorOf } from '../../../base/realm.ts';
 import { NOT_DECODED } from './decode-buffer.ts';
-import { ReusedZlib } from './reused-zlib.ts';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { checkedDecompressor, ReusedZlib } from './reused-zlib.ts';
 
 /** Above this size, creating a context is a small part of the work. */
 const MAX_REUSED_BYTES = 8 * 1024;
@@ -21,4 +23,32 @@ const reusedCompressor = new OptionalModule('node:zlib', () => {
 export function compressGzip(bytes: Buffer, level: number = constants.Z_DEFAULT_COMPRESSION): Buffer {
   const mayReuse = level === constants.Z_DEFAULT_COMPRESSION && bytes.length <= MAX_REUSED_BYTES;
   return (mayReuse ? reusedCompressor.get()?.(bytes) : undefined) ?? gzipSync(bytes, { level });
+}
+
+function newDecompressor(): ReusedZlib {
+  return new ReusedZlib({ createStream: createGunzip, finish: constants.Z_FINISH, needsReset: true });
+}
+
+export const reusedGzip: OptionalModule<ReusedZlib> = new OptionalModule('node:zlib', () =>
+  checkedDecompressor(newDecompressor(), gzipSync),
+);
+
+export function decompressGzip(bytes: Buffer, limitBytes: number): Buffer {
+  try {
+    return gunzipSync(bytes, { maxOutputLength: Math.max(limitBytes, 1) });
+  } catch (error) {
+    if (isErrorOf(error, RangeError) && (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
+      throw new DecompressionLimitError(limitBytes);
+    }
+    throw new DecompressionError('gzip stream is damaged', { cause: error });
+  }
+}
+
+/**
+ * Decompresses in chunks, each valid until the next. A runtime without zlib's stream handle, such as a browser,
+ * returns one chunk of at most `oneStepLimitBytes`.
+ */
+export function gunzipChunks(bytes: Buffer, oneStepLimitBytes: number): Iterable<Buffer> {
+  if (reusedGzip.get() === undefined) return [decompressGzip(bytes, oneStepLimitBytes)];
+  return newDecompressor().chunks(bytes);
 }

@@ -1,5 +1,12 @@
 import { NOT_DECODED } from './decode-buffer.ts';
-import { DecompressionLimitError } from './errors.ts';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+
+/** The input of one step. It bounds the step's time even if the blocks are tiny and have no output. */
+const STEP_INPUT_BYTES = 16 * 1024;
+const STEP_OUTPUT_BYTES = 128 * 1024;
+/** About the size of a block that has code tables but no output. */
+const EMPTY_BLOCK_BYTES = 16;
+const NO_FLUSH = 0;
 
 /** The undocumented parts of a `node:zlib` stream that its synchronous functions use. */
 interface StreamInternals {
@@ -60,6 +67,44 @@ export class ReusedZlib {
     }
     if (this.codec.needsReset) handle.reset();
     return length;
+  }
+
+  /**
+   * Decompresses one input in chunks, each valid until the next, and closes the stream. The instance must not be
+   * used for anything else meanwhile.
+   */
+  *chunks(input: Buffer): Generator<Buffer, void> {
+    const output = Buffer.allocUnsafeSlow(STEP_OUTPUT_BYTES);
+    this.stream ??= this.open();
+    const { _handle: handle, _writeState: unused } = this.stream;
+    try {
+      for (let at = 0, hasEnded = false; !hasEnded; ) {
+        const inputBytes = Math.min(STEP_INPUT_BYTES, input.length - at);
+        const isLast = at + inputBytes === input.length;
+        handle.writeSync(
+          isLast ? this.codec.finish : NO_FLUSH,
+          input,
+          at,
+          inputBytes,
+          output,
+          0,
+          output.length,
+        );
+        if (this.hasFailed) throw new DecompressionError('compressed records are damaged or truncated');
+        const [freeBytes = 0, unreadBytes = 0] = unused;
+        const readBytes = inputBytes - unreadBytes;
+        at += readBytes;
+        // With room for output, zlib leaves only the input that follows the end of the stream.
+        hasEnded = freeBytes > 0 && (isLast || unreadBytes > 0);
+        const chunk = output.subarray(0, output.length - freeBytes);
+        yield chunk;
+        // Callers estimate their time from the chunks, and zlib does not report the empty blocks that it has read.
+        for (let excess = readBytes - chunk.length; excess >= EMPTY_BLOCK_BYTES; excess -= EMPTY_BLOCK_BYTES)
+          yield output.subarray(0, 0);
+      }
+    } finally {
+      this.close();
+    }
   }
 
   /** The next input gets a new stream. */

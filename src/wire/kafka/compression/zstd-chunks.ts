@@ -1,5 +1,6 @@
 import { copyMatch } from './copy-bytes.ts';
 import { DecompressionError } from './errors.ts';
+import { Xxh64 } from './xxh64.ts';
 import {
   BlockType,
   type FrameMeasure,
@@ -13,8 +14,7 @@ import { countSequences, RecentOffsets, SequenceReader } from './zstd-sequences.
 
 /**
  * Decompresses zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly library
- * does synchronously. Each chunk is valid until the next. Content checksums are not verified, because the
- * batch CRC covers the compressed bytes.
+ * does synchronously. Each chunk is valid until the next.
  */
 export function* unzstdChunks(bytes: Buffer): Generator<Buffer, void> {
   const literals = new ZstdLiterals();
@@ -53,6 +53,7 @@ class FrameReader {
 
   *blocks(): Generator<Buffer, void> {
     const { bytes, frame } = this;
+    const hash = frame.checksum === undefined ? undefined : new Xxh64();
     let total = 0;
     for (let at = frame.blocksAt, isLast = false; !isLast; ) {
       const block = readBlockHeader(bytes, at);
@@ -61,12 +62,15 @@ class FrameReader {
         this.makeRoom();
         const start = this.outAt;
         left -= this.decodeBlock(block.type, bytes.subarray(block.start, block.end), left);
-        total += this.outAt - start;
-        yield this.out.subarray(start, this.outAt);
+        const chunk = this.out.subarray(start, this.outAt);
+        total += chunk.length;
+        hash?.update(chunk);
+        yield chunk;
       } while (left > 0);
       at = block.end;
       isLast = block.isLast;
     }
+    if (hash?.low32() !== frame.checksum) throw new DecompressionError('zstd frame has a wrong checksum');
     if (frame.contentBytes !== undefined && frame.contentBytes !== total) {
       throw new DecompressionError(
         `zstd frame decompresses to ${total} bytes but declares ${frame.contentBytes}`,

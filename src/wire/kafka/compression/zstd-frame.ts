@@ -25,6 +25,8 @@ export interface FrameMeasure {
   blockCount: number;
   /** The largest size in its block headers. */
   largestBlockBytes: number;
+  /** The low 32 bits of the content's XXH64, if the frame has them. */
+  checksum?: number | undefined;
   /** The content size declared in the header, if any. */
   contentBytes?: number | undefined;
 }
@@ -80,6 +82,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
     boundBytes,
     blockCount,
     largestBlockBytes,
+    checksum: end === blocks.end ? undefined : bytes.readUInt32LE(blocks.end),
     contentBytes,
   };
 }

@@ -1,9 +1,6 @@
-import { gunzipSync } from 'node:zlib';
 import { unreachable } from '../../../base/assert.ts';
-import { isErrorOf } from '../../../base/realm.ts';
-import { DecompressionError, DecompressionLimitError } from '../compression/errors.ts';
-import { compressGzip } from '../compression/gzip.ts';
-import { gunzipChunks } from '../compression/gzip-chunks.ts';
+import { DecompressionLimitError } from '../compression/errors.ts';
+import { compressGzip, decompressGzip, gunzipChunks } from '../compression/gzip.ts';
 import { compressLz4, decompressLz4, lz4Blocks, lz4Chunks } from '../compression/lz4-frame.ts';
 import {
   compressXerial,
@@ -41,7 +38,7 @@ export function compress(codec: CompressionName, bytes: Buffer, magic: Magic, le
 }
 
 /**
- * Decompresses the records section of a batch. Throws {@link DecompressionError} for corrupt input, and its
+ * Decompresses the records section of a batch. Throws `DecompressionError` for corrupt input, and its
  * subclass {@link DecompressionLimitError} if the output would exceed `limitBytes`. Declared sizes are
  * checked before allocating.
  */
@@ -100,8 +97,7 @@ function hasManyZstdBlocks(bytes: Buffer): boolean {
 
 /**
  * Like {@link decompress}, but in chunks, so that large output needs little memory. A chunk is valid until
- * the next is requested. Every block yields at least one chunk, possibly empty, because each block costs
- * time.
+ * the next is requested. Blocks without output yield empty chunks, because they cost time too.
  */
 export function* decompressInChunks(
   codec: CompressionName,
@@ -126,7 +122,7 @@ function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitByte
     case 'none':
       return [bytes];
     case 'gzip':
-      return gunzipChunks(bytes);
+      return gunzipChunks(bytes, Math.min(limitBytes, DEFAULT_UNCOMPRESSED_LIMIT_BYTES));
     case 'snappy':
       return snappyChunks(bytes, limitBytes);
     case 'lz4':
@@ -135,16 +131,5 @@ function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitByte
       return unzstdChunks(bytes);
     default:
       return unreachable(codec, 'codec');
-  }
-}
-
-function decompressGzip(bytes: Buffer, limitBytes: number): Buffer {
-  try {
-    return gunzipSync(bytes, { maxOutputLength: Math.max(limitBytes, 1) });
-  } catch (error) {
-    if (isErrorOf(error, RangeError) && (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
-      throw new DecompressionLimitError(limitBytes);
-    }
-    throw new DecompressionError('gzip stream is damaged', { cause: error });
   }
 }

@@ -1,19 +1,10 @@
-import { constants, createGunzip, gzipSync } from 'node:zlib';
-import { OptionalModule } from '../../../base/optional-module.ts';
 import { blockDecoders, MAX_INPUT_BYTES, MAX_OUTPUT_BYTES } from '../compression/block-decoders.ts';
 import { NOT_DECODED } from '../compression/decode-buffer.ts';
+import { reusedGzip } from '../compression/gzip.ts';
 import { decodeLz4Frame } from '../compression/lz4-frame.ts';
-import { checkedDecompressor, ReusedZlib } from '../compression/reused-zlib.ts';
 import { decodeXerial } from '../compression/xerial-snappy.ts';
 import { decompressZstdBorrowed } from '../compression/zstd.ts';
 import type { CompressionName } from './batch.ts';
-
-export const reusedGzip: OptionalModule<ReusedZlib> = new OptionalModule('node:zlib', () =>
-  checkedDecompressor(
-    new ReusedZlib({ createStream: createGunzip, finish: constants.Z_FINISH, needsReset: true }),
-    gzipSync,
-  ),
-);
 
 let gzipOutput: Buffer | undefined;
 

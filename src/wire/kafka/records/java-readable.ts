@@ -9,15 +9,12 @@ import { isSnappyForJava } from '../compression/xerial-snappy.ts';
 import { MAX_BLOCK_BYTES, MAX_WINDOW_BYTES, measureFrame } from '../compression/zstd-frame.ts';
 import type { CompressionName } from './batch.ts';
 
-const GZIP_FLAGS_AT = 3;
-const GZIP_HEADER_CHECKSUM = 0x02;
 /** The trailer of an empty member, and the magic number of the next. */
 const AFTER_EMPTY_MEMBER = Buffer.from('00000000000000001f8b', 'hex');
 /** An empty member has 20 bytes, plus its optional name and comment. */
 const EMPTY_MEMBER_BYTES = 256;
 const ZSTD_FLAGS_AT = 4;
 const ZSTD_DICTIONARY_ID = 0x03;
-const ZSTD_CONTENT_CHECKSUM = 0x04;
 
 /** For bytes that were decompressed to `body` in one step. */
 export function isJavaReadable(codec: CompressionName, bytes: Buffer, body: Buffer): boolean {
@@ -31,14 +28,13 @@ export function isJavaReadable(codec: CompressionName, bytes: Buffer, body: Buff
   }
 }
 
-/** For bytes that were decompressed in chunks, which verifies no zstd checksum. */
+/** For bytes that were decompressed in chunks. */
 export function* isJavaReadableInSteps(
   codec: CompressionName,
   bytes: Buffer,
   bodyBytes: number,
 ): Steps<boolean> {
   if (codec === 'lz4') return yield* checkLz4ForJava(bytes);
-  if (codec === 'zstd' && (bytes.readUInt8(ZSTD_FLAGS_AT) & ZSTD_CONTENT_CHECKSUM) !== 0) return false;
   return hasReadableFraming(codec, bytes, bodyBytes);
 }
 
@@ -52,12 +48,8 @@ function hasReadableFraming(
   return codec === 'none' || isSnappyForJava(bytes);
 }
 
-/**
- * Java recurses at each empty member, and older clients can stop between members, so there must be only one. Java
- * also verifies a header checksum, unlike our chunked decoder.
- */
+/** Java recurses at each empty member, and older clients can stop between members, so there must be only one. */
 function isReadableGzip(bytes: Buffer, bodyBytes: number): boolean {
-  if ((bytes.readUInt8(GZIP_FLAGS_AT) & GZIP_HEADER_CHECKSUM) !== 0) return false;
   if (bytes.subarray(0, EMPTY_MEMBER_BYTES).includes(AFTER_EMPTY_MEMBER)) return false;
   // The last member's trailer counts only that member's output.
   return bytes.readUInt32LE(bytes.length - 4) === bodyBytes % 2 ** 32;

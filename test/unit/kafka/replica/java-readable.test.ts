@@ -8,7 +8,12 @@ import { compress } from '../../../../src/wire/kafka/records/compression.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
 import { atOnce } from '../../../support/at-once.ts';
 import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
-import { framedBatch, KEPT_FRAMES, REBUILT_FRAMES } from '../../../support/kafka/unusual-frames.ts';
+import {
+  framedBatch,
+  KEPT_FRAMES,
+  REBUILT_FRAMES,
+  REFUSED_FRAMES,
+} from '../../../support/kafka/unusual-frames.ts';
 
 function validated(records: Buffer, changes: Partial<ValidationOptions> = {}): Buffer {
   const options: ValidationOptions = {
@@ -46,6 +51,12 @@ describe("validation for Java's consumer", () => {
     it(`keeps ${codec} with ${feature}`, () => {
       const sent = framedBatch(codec, valueBytes, encode);
       assert.ok(validated(sent) === sent);
+    });
+  }
+
+  for (const [codec, feature, valueBytes, encode] of REFUSED_FRAMES) {
+    it(`refuses ${codec} with ${feature}`, () => {
+      assert.throws(() => validated(framedBatch(codec, valueBytes, encode)), { error: 'CORRUPT_MESSAGE' });
     });
   }
 

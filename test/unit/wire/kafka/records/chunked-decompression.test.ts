@@ -9,7 +9,9 @@ import {
   DecompressionError,
   DecompressionLimitError,
 } from '../../../../../src/wire/kafka/compression/errors.ts';
+import { reusedGzip } from '../../../../../src/wire/kafka/compression/gzip.ts';
 import { isStoredLz4 } from '../../../../../src/wire/kafka/compression/lz4-frame.ts';
+import { Xxh64 } from '../../../../../src/wire/kafka/compression/xxh64.ts';
 import {
   BATCH_OVERHEAD,
   BatchField,
@@ -105,6 +107,57 @@ describe('decompressing in chunks', () => {
     ];
     const pieces = joined(decompressInChunks('gzip', Buffer.concat(members), 2, 4 * text.length + 5));
     assert.ok(pieces.equals(Buffer.concat([text, text, text, text, Buffer.from('named')])));
+  });
+
+  it('gzip: a member may end, or be truncated, anywhere near the end of a step', () => {
+    const read = (...parts: Buffer[]) => joined(decompressInChunks('gzip', Buffer.concat(parts), 2, 1e6));
+    const stored = Array.from({ length: 30 }, (_, less) =>
+      gzipSync(noise.subarray(0, 16_375 - less), { level: 0 }),
+    );
+    const expanding = [-1, 0, 1].map((more) => gzipSync(Buffer.alloc(128 * 1024 + more)));
+    for (const member of [...stored, ...expanding]) {
+      const content = decompress('gzip', member, 2);
+      assert.ok(read(member).equals(content));
+      assert.ok(read(member, Buffer.alloc(20_000)).equals(content));
+      assert.ok(read(member, member).equals(Buffer.concat([content, content])));
+      assert.throws(() => read(member.subarray(0, -1)), DecompressionError);
+      assert.throws(() => read(member, Buffer.from('more')), DecompressionError);
+    }
+    assert.throws(() => read(), DecompressionError);
+  });
+
+  it('gzip: two batches can be decompressed in alternating steps', () => {
+    const other = gzipSync('other');
+    const parts = Array.from(decompressInChunks('gzip', gzipSync(noise), 2, 1e6), (chunk) => {
+      assert.equal(String(joined(decompressInChunks('gzip', other, 2, 5))), 'other');
+      return Buffer.from(chunk);
+    });
+    assert.ok(Buffer.concat(parts).equals(noise));
+  });
+
+  it("gzip: without zlib's handle, the limit applies before the first chunk", (t) => {
+    t.mock.method(reusedGzip, 'get', () => undefined);
+    const packed = gzipSync(noise);
+    assert.ok(joined(decompressInChunks('gzip', packed, 2, noise.length)).equals(noise));
+    assert.throws(
+      () => decompressInChunks('gzip', packed, 2, noise.length - 1).next(),
+      DecompressionLimitError,
+    );
+  });
+
+  it('zstd: accepts and refuses the same content checksums as the library', () => {
+    for (const size of [...Array(70).keys(), 1023, 1024, 1025, noise.length]) {
+      const content = noise.subarray(0, size);
+      const hash = new Xxh64();
+      for (let at = 0; at < size; at += 777) hash.update(content.subarray(at, at + 777));
+      const frame = Buffer.concat([compress('zstd', content, 2), Buffer.alloc(4)]);
+      frame.writeUInt8(frame.readUInt8(4) | 0x04, 4);
+      const atOnce = () => decompress('zstd', frame, 2);
+      const inChunks = () => joined(decompressInChunks('zstd', frame, 2, size));
+      for (const read of [atOnce, inChunks]) assert.throws(read, DecompressionError);
+      frame.writeUInt32LE(hash.low32(), frame.length - 4);
+      for (const read of [atOnce, inChunks]) assert.ok(read().equals(content), `${size} bytes`);
+    }
   });
 
   it('gzip: refuses what consumers could not decompress, truncated or changed', () => {
@@ -222,7 +275,7 @@ describe('walking over records in chunks', () => {
     );
   });
 
-  it('takes a step for every block, however little it decompresss to', () => {
+  it('takes a step for every block, however little it decompresses to', () => {
     const plain = buildBatch([{ timestamp: 0, key: null, value: Buffer.from('x') }]);
     const whole = (codec: CompressionName) => compress(codec, plain.subarray(BATCH_OVERHEAD), 2);
     const nothing = (codec: CompressionName) => compress(codec, Buffer.alloc(0), 2);
