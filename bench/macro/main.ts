@@ -39,7 +39,8 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
               lmdb, connect, testkit, common, requests, replayed, applications, steady, servers (headline and all of the following),
               servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
               runs only if it is selected
-  --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed
+  --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed;
+              not with --curves or --stalls
   --write     writes each completely measured table to docs/reference/benchmarks.md or docs/internals/measurements.md,
               with its plots, and the headline figures to README.md; not with --quick`;
 
@@ -108,6 +109,8 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
       ? `Measured on ${MACHINE}.`
       : `${section.peers} vs. Streamkeeper on ${MACHINE}, Java ${await job.toolbox.javaVersion()}.`;
   console.log(`\n${[caption, text, baseline ?? []].flat().join('\n\n')}\n`);
+  if (job.baseline !== undefined && baseline === undefined)
+    console.warn(`--baseline has no effect on these rows of the table ${section.marker}.`);
   if (!isWritten) return;
   const page = join(job.toolbox.root, pageOf(section));
   for (const [path, picture] of Object.entries(pictures)) {
@@ -166,6 +169,8 @@ async function main(): Promise<number> {
   }
   const { quick } = values;
   const rounds = roundsOf(values.rounds);
+  if (values.baseline !== undefined && (values.curves || values.stalls))
+    throw new Error('--baseline does not work with --curves or --stalls: run them in each checkout');
   const baseline = values.baseline === undefined ? undefined : new BaselineToolbox(values.baseline);
   const wanted = values.only?.toLowerCase().split(/,(?!000)/);
   const chosen = (name: string): boolean => wanted?.some((text) => matches(name, text)) ?? true;

@@ -34,6 +34,9 @@ function withMainThread(load: Throughput): CommonLoad {
 
 const lingering = (codec: string): string[] => [`compression.type=${codec}`, 'linger.ms=5'];
 
+/** The headline has the rate of this load, so this table gives only its CPU time. */
+const backlog = consume('consume 1 KB records from six partitions', { records: 150_000 });
+
 const loads = [
   produceJson('keyed JSON with lz4', 12, 60_000, lingering('lz4')),
   produceJson('the same to a `LogAppendTime` topic', 12, 60_000, lingering('lz4'), {
@@ -44,7 +47,7 @@ const loads = [
   }),
   produce('records of 500 KB', { records: 100, recordBytes: 500_000, partitions: 6 }),
   produceJson('one producer and six live consumers of 60 partitions', 60, 30_000, [], {}, 'deliver'),
-  consume('consume 1 KB records from six partitions', { records: 150_000 }),
+  backlog,
   produceJson('produce to 200 partitions, default settings', 200, 40_000),
 ].map(withMainThread);
 
@@ -53,8 +56,10 @@ function table({ samples }: Job, side: string, other = APACHE): string {
     .filter(({ figures: [rate] }) => samples.of(rate, side).length > 0)
     .map(({ figures: [rate, cpu, mainThread] }) => [
       rate.name,
-      medianCell(samples.of(rate, side)),
-      ...[rate, cpu].map((figure) => spreadCell(samples.paired(figure, [side, other]))),
+      ...(rate === backlog.figures[0]
+        ? ['see the headline', '']
+        : [medianCell(samples.of(rate, side)), spreadCell(samples.paired(rate, [side, other]))]),
+      spreadCell(samples.paired(cpu, [side, other])),
       ...[side, FLOOR].map((server) => medianCell(samples.of(mainThread, server))),
     ]);
   const ratios = [`rate / ${other}`, `server CPU / ${other}`];

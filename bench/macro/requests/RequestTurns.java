@@ -12,13 +12,17 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Repeats a call of Java's clients for each line of standard input: MILLISECONDS CALL BOOTSTRAP TOPIC...
- * Prints the number of calls and their seconds. Later lines for the same call and topics reuse the clients.
+ * Repeats a call of Java's clients for each line of standard input: MILLISECONDS COUNT CALL BOOTSTRAP TOPIC...
+ * It stops when both the time and the count are reached, and prints the number of calls and their seconds.
+ * Later lines for the same call and topics reuse the clients.
  */
 class RequestTurns {
     private static final int GROUPS = 8;
@@ -33,13 +37,13 @@ class RequestTurns {
         var input = new BufferedReader(new InputStreamReader(System.in));
         for (String line; (line = input.readLine()) != null; ) {
             List<String> words = List.of(line.split("\t"));
-            var calls = prepared.computeIfAbsent(words.subList(1, words.size()), RequestTurns::prepare);
-            System.out.println(repeat(calls, Long.parseLong(words.get(0))));
+            var calls = prepared.computeIfAbsent(words.subList(2, words.size()), RequestTurns::prepare);
+            System.out.println(repeat(calls, Long.parseLong(words.get(0)), Long.parseLong(words.get(1))));
         }
     }
 
     /** Each call has a thread of its own. */
-    private static List<Number> repeat(List<Call> calls, long ms) throws Exception {
+    private static List<Number> repeat(List<Call> calls, long ms, long minCount) throws Exception {
         long began = System.nanoTime();
         AtomicLong count = new AtomicLong();
         List<Thread> threads = calls.stream().map(call -> new Thread(() -> {
@@ -47,7 +51,7 @@ class RequestTurns {
                 do {
                     call.run();
                     count.incrementAndGet();
-                } while (System.nanoTime() - began < ms * 1_000_000);
+                } while (System.nanoTime() - began < ms * 1_000_000 || count.get() < minCount);
             } catch (Exception error) {
                 ApplicationTurns.exitOn(error);
             }
@@ -77,6 +81,7 @@ class RequestTurns {
                 Admin admin = Admin.create(settings);
                 yield List.of(() -> admin.describeTopics(topics).allTopicNames().get());
             }
+            case "alterConfigs" -> List.of(alterConfigs(settings, topics.get(0)));
             case "transaction" -> List.of(transaction(settings, partitions));
             default -> throw new IllegalArgumentException(words.get(0));
         };
@@ -111,6 +116,16 @@ class RequestTurns {
             calls.add(() -> consumer.commitSync(each(partitions, new OffsetAndMetadata(offset.incrementAndGet()))));
         }
         return calls;
+    }
+
+    private static Call alterConfigs(Properties settings, String topic) {
+        Admin admin = Admin.create(settings);
+        var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        AtomicLong retentionMs = new AtomicLong(86_400_000);
+        return () -> {
+            var entry = new ConfigEntry("retention.ms", String.valueOf(retentionMs.incrementAndGet()));
+            admin.incrementalAlterConfigs(Map.of(resource, List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET)))).all().get();
+        };
     }
 
     private static Call transaction(Properties settings, List<TopicPartition> partitions) {

@@ -15,6 +15,7 @@ import { compaction } from './compaction.ts';
 
 const JAVA_TURN_MS = 300;
 const REPLAY_TURN_MS = 150;
+const CHANGES_PER_TURN = 100;
 
 /** Not a `Tool`: its clients stay connected, so it stops with the servers. */
 const clients = new Shared(async (job, defer) => {
@@ -33,6 +34,16 @@ function figuresOf(name: string): Figure[] {
   ];
 }
 
+async function javaTurn(
+  program: Program,
+  { pids }: Brokers,
+  words: readonly (string | number)[],
+): Promise<number[]> {
+  const cpuSeconds = cpuMeter(pids);
+  const [calls, seconds] = await program.turn<[number, number]>(...words);
+  return [calls / seconds, (cpuSeconds() * 1e6) / calls];
+}
+
 function javaCalls(name: string, call: string, topicCount: number, partitions: number): Load<Brokers> {
   return {
     figures: figuresOf(name),
@@ -42,16 +53,27 @@ function javaCalls(name: string, call: string, topicCount: number, partitions: n
       const topics: string[] = [];
       while (topics.length < topicCount) topics.push(await createTopic(brokers, partitions));
       const words = [call, brokers.bootstrap, ...topics];
-      await program.turn(0, ...words);
-      return {
-        async turn() {
-          const cpuSeconds = cpuMeter(brokers.pids);
-          const [calls, seconds] = await program.turn<[number, number]>(sized(job, JAVA_TURN_MS), ...words);
-          return [calls / seconds, (cpuSeconds() * 1e6) / calls];
-        },
-      };
+      await program.turn(0, 1, ...words);
+      return { turn: () => javaTurn(program, brokers, [sized(job, JAVA_TURN_MS), 1, ...words]) };
     },
   };
+}
+
+/** Each change leaves a notification in ZooKeeper for 15 minutes, so all sides make the same number of them. */
+const settingChanges: Load<Brokers> = {
+  figures: figuresOf("change of a topic's setting, after 2,400 others"),
+  plan: { warmUps: 2400 / CHANGES_PER_TURN, turns: THOROUGH.turns },
+  async prepare(brokers, job) {
+    const program = await clients.get(job);
+    const words = ['alterConfigs', brokers.bootstrap, await createTopic(brokers, 1)];
+    return { turn: () => javaTurn(program, brokers, [0, sized(job, CHANGES_PER_TURN), ...words]) };
+  },
+};
+
+function zstdJson(name: string, batchBytes: number): Load<Brokers> {
+  const settings = ['compression.type=zstd', 'linger.ms=5', `batch.size=${batchBytes}`];
+  // Few requests carry many records, so Apache's broker still compiles after its CPU time first looks stable.
+  return { ...produceJson(name, 12, 80_000, settings), plan: { ...THOROUGH, warmUps: 15 } };
 }
 
 function replayed(load: ReplayLoad): Load<Brokers> {
@@ -113,6 +135,14 @@ export const requests = section('requests', [
   produceJson('produce uncompressed to a zstd topic', 12, 30_000, ['linger.ms=5'], {
     'compression.type': 'zstd',
   }),
+  zstdJson('produce zstd batches of the default size', 16_384),
+  zstdJson('produce zstd batches of up to 256 KB', 262_144),
+  produceJson('produce gzip batches above 128 KiB', 1, 30_000, [
+    'compression.type=gzip',
+    'linger.ms=1000',
+    'batch.size=900000',
+  ]),
+  settingChanges,
   javaCalls('transaction over 100 partitions', 'transaction', 1, 100),
   javaCalls('`commitSync` of 30 partitions, 8 groups', 'commitSync', 1, 30),
   javaCalls('`offsetsForTimes` of 60 partitions', 'offsetsForTimes', 1, 60),
