@@ -48,6 +48,7 @@ import { consoleRecordsScenarios } from './scenarios/console/console-records.ts'
 import { consoleTopicsScenario } from './scenarios/console/console-topics.ts';
 import { labFileScenarios } from './scenarios/console/lab-file.ts';
 import { labFirefoxScenario } from './scenarios/console/lab-firefox.ts';
+import { labGzipScenario } from './scenarios/console/lab-gzip.ts';
 import { labPictureScenario } from './scenarios/console/lab-picture.ts';
 import { labTerminalScenario } from './scenarios/console/lab-terminal.ts';
 import { diskScenarios } from './scenarios/disk.ts';
@@ -66,6 +67,7 @@ import { javaKitScenarios } from './scenarios/java-kit.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAclsScenarios } from './scenarios/kafka/kafka-acls.ts';
 import { kafkaAdminScenarios } from './scenarios/kafka/kafka-admin.ts';
+import { changesScenario } from './scenarios/kafka/kafka-changes.ts';
 import { kafkaClusterToolsScenarios } from './scenarios/kafka/kafka-cluster-tools.ts';
 import { kafkaConfigsScenarios } from './scenarios/kafka/kafka-configs.ts';
 import { kafkaKillsScenarios } from './scenarios/kafka/kafka-kills.ts';
@@ -164,6 +166,7 @@ export const allScenarios: readonly Scenario[] = [
   zookeeperSecuredEnsembleScenario,
   zookeeperHalfOpenScenario,
   ...kafkaMixedScenarios,
+  changesScenario,
   ...kafkaListenersScenarios,
   kafkaLoginsScenario,
   ...kafkaKillsScenarios,
@@ -226,6 +229,7 @@ export const allScenarios: readonly Scenario[] = [
   consoleTopicsScenario,
   consolePictureScenario,
   labTerminalScenario,
+  labGzipScenario,
   labPictureScenario,
   labScenario,
   ...lessonScenarios,
