@@ -5,13 +5,14 @@ const PRIME_4 = 0x85eb_ca77_c2b2_ae63n;
 const PRIME_5 = 0x27d4_eb2f_1656_67c5n;
 const STRIPE_BYTES = 32;
 const BUFFER_BYTES = 32 * STRIPE_BYTES;
-const IS_BIG_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 0;
+const [LOW_1, HIGH_1] = halvesOf(PRIME_1);
+const [LOW_2, HIGH_2] = halvesOf(PRIME_2);
 
 /** XXH64 with the seed 0, for input that arrives in chunks. Its low 32 bits are the checksum of zstd frames. */
 export class Xxh64 {
-  private readonly lanes = BigUint64Array.of(PRIME_1 + PRIME_2, PRIME_2, 0n, -PRIME_1);
-  private readonly words = new BigUint64Array(BUFFER_BYTES / 8);
-  private readonly buffer = Buffer.from(this.words.buffer);
+  private readonly lanes = Uint32Array.from([PRIME_1 + PRIME_2, PRIME_2, 0n, -PRIME_1].flatMap(halvesOf));
+  private readonly view = new DataView(new ArrayBuffer(BUFFER_BYTES));
+  private readonly buffer = Buffer.from(this.view.buffer);
   private length = 0;
 
   update(bytes: Buffer): void {
@@ -31,7 +32,7 @@ export class Xxh64 {
     this.hashStripes(at);
     let hash = (length < STRIPE_BYTES ? PRIME_5 : this.mergedLanes()) + BigInt(length);
     for (; at + 8 <= end; at += 8)
-      hash = rotate(hash ^ round(0n, buffer.readBigUInt64LE(at)), 27n) * PRIME_1 + PRIME_4;
+      hash = rotate(hash ^ mix(buffer.readBigUInt64LE(at)), 27n) * PRIME_1 + PRIME_4;
     for (; at + 4 <= end; at += 4)
       hash = rotate(hash ^ (BigInt(buffer.readUInt32LE(at)) * PRIME_1), 23n) * PRIME_2 + PRIME_3;
     for (; at < end; at++) hash = rotate(hash ^ (BigInt(buffer.readUInt8(at)) * PRIME_5), 11n) * PRIME_1;
@@ -39,23 +40,43 @@ export class Xxh64 {
     return Number(BigInt.asUintN(32, xorShift(hash, 32n)));
   }
 
+  /** Computes in 32-bit halves, because BigInts are many times slower wherever the runtime allocates them. */
   private hashStripes(end: number): void {
-    const { lanes, words } = this;
-    if (IS_BIG_ENDIAN) this.buffer.subarray(0, end).swap64();
-    for (let at = 0; at < end / 8; at++) lanes[at & 3] = round(lanes[at & 3] as bigint, words[at] as bigint);
+    const { lanes, view } = this;
+    for (let at = 0; at < end; at += 8) {
+      const lane = (at % STRIPE_BYTES) >> 2;
+      const word = view.getInt32(at, true);
+      const sum = (lanes[lane] ?? 0) + (Math.imul(word, LOW_2) >>> 0);
+      const carried = (lanes[lane + 1] ?? 0) + Math.floor(sum / 2 ** 32);
+      const high = (carried + highOfProduct(word, view.getInt32(at + 4, true), LOW_2, HIGH_2)) | 0;
+      const rotated = (sum << 31) | (high >>> 1);
+      lanes[lane] = Math.imul(rotated, LOW_1);
+      lanes[lane + 1] = highOfProduct(rotated, (high << 31) | (sum >>> 1), LOW_1, HIGH_1);
+    }
   }
 
   private mergedLanes(): bigint {
-    const [first = 0n, second = 0n, third = 0n, fourth = 0n] = this.lanes;
+    const lanes = [0, 2, 4, 6].map(
+      (at) => BigInt(this.lanes[at] ?? 0) | (BigInt(this.lanes[at + 1] ?? 0) << 32n),
+    );
+    const [first = 0n, second = 0n, third = 0n, fourth = 0n] = lanes;
     const sum = rotate(first, 1n) + rotate(second, 7n) + rotate(third, 12n) + rotate(fourth, 18n);
-    return this.lanes.reduce((hash, lane) => (hash ^ round(0n, lane)) * PRIME_1 + PRIME_4, sum);
+    return lanes.reduce((hash, lane) => (hash ^ mix(lane)) * PRIME_1 + PRIME_4, sum);
   }
 }
 
-/** With typed arrays, constant shifts and `asUintN`, V8 computes this without allocating BigInts. */
-function round(lane: bigint, word: bigint): bigint {
-  const sum = BigInt.asUintN(64, lane + word * PRIME_2);
-  return BigInt.asUintN(64, ((sum << 31n) | (sum >> 33n)) * PRIME_1);
+function halvesOf(value: bigint): [low: number, high: number] {
+  return [Number(BigInt.asIntN(32, value)), Number(BigInt.asIntN(32, value >> 32n))];
+}
+
+/** The high half of a 64-bit product. The float's error is far below 2^31, so the rounded carry is exact. */
+function highOfProduct(low: number, high: number, otherLow: number, otherHigh: number): number {
+  const carry = ((low >>> 0) * (otherLow >>> 0) - (Math.imul(low, otherLow) >>> 0)) / 2 ** 32;
+  return (((carry + 0.5) | 0) + Math.imul(low, otherHigh) + Math.imul(high, otherLow)) | 0;
+}
+
+function mix(word: bigint): bigint {
+  return rotate(word * PRIME_2, 31n) * PRIME_1;
 }
 
 function rotate(value: bigint, bits: bigint): bigint {
