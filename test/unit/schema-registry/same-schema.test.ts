@@ -6,6 +6,7 @@ import { inlineRunner } from '../../../src/schema-registry/checks/format-runner.
 import { type SchemaContent, schemaRecord } from '../../../src/schema-registry/state/records.ts';
 import { RegistryState } from '../../../src/schema-registry/state/registry-state.ts';
 import type { Plan } from '../../../src/schema-registry/state/schema-store.ts';
+import { seedRange, sweep } from '../../support/seeds.ts';
 
 type Type = 'AVRO' | 'JSON';
 type Content = Pick<SchemaContent, 'type' | 'schema' | 'references'>;
@@ -124,7 +125,7 @@ function speller(random: SimRandom, registry: ReturnType<typeof newRegistry>, ty
 
 for (const type of ['AVRO', 'JSON'] as const)
   it(`every spelling of a generated ${type} schema gets its id, and no changed schema does`, async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of sweep(seedRange(1, 20), 4)) {
       const [random, registry, all] = [new SimRandom(seed), newRegistry(), [] as Model[]];
       const [model, spell] = [modelOf(random, all), speller(random, registry, type)];
       const { id } = await registry.register(await spell(model));

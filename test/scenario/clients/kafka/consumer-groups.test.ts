@@ -291,8 +291,10 @@ const TROUBLES: Readonly<Record<string, (group: ConsumerGroup) => Promise<void>>
 };
 
 describe('every record is read, whatever happens to the group', () => {
-  for (const [name, trouble] of Object.entries(TROUBLES)) {
-    for (const assignor of ['range', 'cooperative-sticky'] as const) {
+  const assignors = ['range', 'cooperative-sticky'] as const;
+  for (const [index, [name, trouble]] of Object.entries(TROUBLES).entries()) {
+    // The quick tests alternate between the eager and the cooperative protocol.
+    for (const assignor of sweep(index % 2 === 0 ? assignors : assignors.toReversed())) {
       for (const seed of sweep([31, 32])) {
         it(`${name} (${assignor}, seed ${seed})`, async () => {
           await tell(seed, { partitionAssignors: [assignor] }, async (group) => {
