@@ -117,8 +117,13 @@ export class HttpServer {
     return this.listener?.port ?? this.options.port;
   }
 
-  async close(): Promise<void> {
+  /** Closes the open connections, and keeps listening. */
+  disconnect(): void {
     for (const connection of [...this.connections]) connection.destroy();
+  }
+
+  async close(): Promise<void> {
+    this.disconnect();
     await this.listener?.close();
   }
 

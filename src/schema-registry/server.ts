@@ -38,6 +38,8 @@ export interface RunningSchemaRegistry {
    * that clients have cached stay right even if the topic is replaced.
    */
   reset(kept?: KeptIds): Promise<void>;
+  /** Closes the clients' connections, and keeps listening. */
+  disconnect(): void;
   close(): Promise<void>;
 }
 
@@ -85,6 +87,7 @@ export async function startSchemaRegistry(
   return {
     port: server.port,
     reset: async (kept) => service?.reset(kept),
+    disconnect: () => server.disconnect(),
     async close() {
       isClosed = true;
       await server.close();

@@ -112,7 +112,11 @@ export class ClusterCleaner {
   async setBaseline(): Promise<void> {
     const { inspector } = this;
     this.deps.now().keepClients();
-    const znodes = await inspector.inZooKeeper((client) => captureZnodes(client, this.deps.layout));
+    const { layout } = this.deps;
+    const znodes = await inspector.inZooKeeper(
+      (client) => captureZnodes(client, layout),
+      layout.keepProtectedZnodes,
+    );
     if (!this.hasBrokers) {
       this.baseline = { ...this.baseline, znodes };
       return;
@@ -133,10 +137,12 @@ export class ClusterCleaner {
   }
 
   async clean(): Promise<void> {
+    const { layout } = this.deps;
     await this.deps.now().endClients();
     await (this.hasBrokers ? this.cleanKafka() : this.startServers());
-    await this.inspector.inZooKeeper((client) =>
-      restoreZnodes(client, this.baseline.znodes, this.deps.layout),
+    await this.inspector.inZooKeeper(
+      (client) => restoreZnodes(client, this.baseline.znodes, layout),
+      layout.keepProtectedZnodes,
     );
   }
 
@@ -279,6 +285,7 @@ export class ClusterCleaner {
       if (state !== undefined && wanted !== undefined && !isChanged(name)) return;
       if (state !== undefined) await new TestTopic(() => inspector, name).delete();
       if (wanted !== undefined) await recreateTopic(inspector, wanted);
+      else this.deps.watch.deletedTopics.add(name);
     };
     await Promise.all([...new Set([...states.keys(), ...baseline.topics.keys()])].map(cleanOne));
     this.cleaned = await surveyTopics(inspector);

@@ -8,6 +8,7 @@ import { type Inspector, KIT_CLIENT_ID, QUICK_RETRIES } from './common/inspector
 import type { Layout } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
 import type { LoopbackMachines } from './loopback/loopback-machines.ts';
+import { TestSchemaRegistry } from './schema-registry.ts';
 import type { SecuredBrokers } from './security/secured-brokers.ts';
 import type { TestSecurity } from './security/security-types.ts';
 
@@ -27,6 +28,7 @@ export interface Endpoints {
   readonly containers: ContainerAddresses | undefined;
   /** Undefined without brokers. */
   readonly schemaRegistry: RunningSchemaRegistry | undefined;
+  readonly registryControl: TestSchemaRegistry;
 }
 
 /** @internal Takes the cluster's ports, generates its credentials and starts its schema registry. */
@@ -54,6 +56,7 @@ export async function openEndpoints(
   const { bootstrapServers } = blueprint;
   const security = secured?.publish(bootstrapServers, inspector);
   let containerUrl = '';
+  const registryControl = new TestSchemaRegistry(() => schemaRegistry?.disconnect());
   // The registry runs in real time, outside the generations. The kit's client id keeps its requests out of faults
   // and recorded traffic.
   const startRegistry = (): Promise<RunningSchemaRegistry> =>
@@ -66,7 +69,8 @@ export async function openEndpoints(
         ...QUICK_RETRIES,
         ...security?.user('admin').options,
       }),
-      async listen(address, accept) {
+      async listen(address, serve) {
+        const accept = registryControl.whileRunning(serve);
         if (containers && !secured) {
           const held = await machines.ports.take(0, { host: containers.bind });
           await machines.ports.net.listen({ port: held }, accept);
@@ -81,6 +85,7 @@ export async function openEndpoints(
     secured,
     security,
     schemaRegistry,
+    registryControl,
     containers: containers && {
       bootstrapServers: blueprint.addressesOf('broker', 'container'),
       zookeeperConnect: secured ? null : blueprint.addressesOf('zookeeper', 'container'),

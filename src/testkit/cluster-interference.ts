@@ -55,5 +55,5 @@ export function interferenceOf({
     moveLeader: async (topic, partition) => new TestTopic(() => now().inspector, topic).moveLeader(partition),
     asKit: (work) => work(now().inspector.env, now().inspector.clientOptions),
   };
-  return new Interference(host, watching);
+  return new Interference(host, watching, (id, brokers) => watch.deletedTopics.interceptor(id, brokers));
 }

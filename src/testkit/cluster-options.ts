@@ -27,6 +27,8 @@ export interface TestClusterOptions extends LayoutOptions {
   readonly schemaRegistryPort?: number;
   /** Serves the web console for this cluster at `consoleUrl`. Default false, and a free port. */
   readonly console?: boolean | { readonly port?: number };
+  /** Makes `clean` leave the znodes that a client without credentials cannot read or delete. Default false. */
+  readonly keepProtectedZnodes?: boolean;
   /**
    * Assertion timeout, in real time. Default 4 s, so that an assertion reports its failure before a test
    * runner's 5 s timeout.
@@ -55,6 +57,7 @@ export const CLUSTER_OPTIONS = [
   'zookeeperPort',
   'schemaRegistryPort',
   'console',
+  'keepProtectedZnodes',
   'assertionTimeout',
   'patience',
   'logLevel',
@@ -70,24 +73,30 @@ const HOST_NAME = /^\w[\w.-]{0,252}$/;
 /** Validates the options, except the ports and `security`. */
 export function clusterLayoutOf(options: TestClusterOptions): Layout {
   refuseUnknown('startCluster', options, CLUSTER_OPTIONS);
-  const { firstBrokerId = 1, logLevel = 'error', security, containers } = options;
+  const {
+    firstBrokerId = 1,
+    logLevel = 'error',
+    security,
+    containers,
+    keepProtectedZnodes = false,
+  } = options;
   const layout = layoutOf(options);
   const brokers = layout.brokerIds.length;
   checkChoice('logLevel', logLevel, LOG_LEVELS);
+  if (typeof keepProtectedZnodes !== 'boolean') throw new TypeError('keepProtectedZnodes must be a boolean');
   wholeNumber('firstBrokerId', firstBrokerId, 0, MAX_BROKER_ID + 1 - brokers);
   if (brokers === 0) refuseBrokerOptions(options, layout);
   return {
     ...layout,
     brokerIds: layout.brokerIds.map((_, index) => firstBrokerId + index),
+    keepProtectedZnodes,
     isSecured: Boolean(security),
     containers: containers ? containersOf(containers === true ? {} : containers, brokers) : undefined,
   };
 }
 
 function refuseBrokerOptions(options: TestClusterOptions, { config }: Layout): void {
-  const given = (['security', 'console', 'port', 'schemaRegistryPort'] as const).filter(
-    (name) => options[name],
-  );
+  const given = (['security', 'port', 'schemaRegistryPort'] as const).filter((name) => options[name]);
   const [name] = [
     ...given,
     ...Object.keys(config),

@@ -55,6 +55,7 @@ import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
 import { LoopbackMachines } from './loopback/loopback-machines.ts';
+import type { TestSchemaRegistry } from './schema-registry.ts';
 import type { TestSecurity } from './security/security-types.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
 import { Snapshot } from './snapshot.ts';
@@ -163,7 +164,9 @@ export class TestCluster implements AsyncDisposable {
       ...shared,
     });
     this.#machines = new LoopbackMachines(this.#real);
-    this.#webConsole = options.console ? new ClusterConsole(this.#real, options.console) : undefined;
+    this.#webConsole = options.console
+      ? new ClusterConsole(this.#real, options.console, planned.brokerIds.length > 0)
+      : undefined;
   }
 
   /** Comma-separated `host:port` of all brokers. */
@@ -182,6 +185,12 @@ export class TestCluster implements AsyncDisposable {
     const { schemaRegistry } = this.#started();
     if (schemaRegistry === undefined) throw new Error(NO_BROKERS);
     return `http://${LOOPBACK}:${schemaRegistry.port}`;
+  }
+
+  /** The schema registry, to stop and start it. Clients connect to `schemaRegistryUrl`. */
+  get schemaRegistry(): TestSchemaRegistry {
+    if (this.#layout.brokerIds.length === 0) throw new Error(NO_BROKERS);
+    return this.#started().registryControl;
   }
 
   /** The users' client settings, and the ACLs. Needs the `security` option. */
@@ -381,8 +390,9 @@ export class TestCluster implements AsyncDisposable {
    * connected. Topics that it consumes are emptied and keep their offsets. See docs/testing/shared-application.md.
    */
   clean(): Promise<void> {
-    return this.#inTurn(() => {
+    return this.#inTurn(async () => {
       this.#interference.clean();
+      await this.#started().registryControl.start();
       return this.#cleaner.clean();
     });
   }
@@ -483,7 +493,7 @@ export class TestCluster implements AsyncDisposable {
 
   async #renew(snapshot: Snapshot | undefined, ids?: KeptIds): Promise<void> {
     const machines = this.#machines;
-    const { blueprint, secured } = this.#started();
+    const { blueprint, secured, registryControl } = this.#started();
     // A fork's initial snapshot is used only once, so its tidied disks are not cached.
     const kept = this.#generationNumber < 0 ? undefined : snapshot;
     await this.#webConsole?.stop();
@@ -492,6 +502,7 @@ export class TestCluster implements AsyncDisposable {
     try {
       // New connections are already queued, so the registry cannot reload the old generation's schemas.
       await this.#endpoints?.schemaRegistry?.reset(ids);
+      await registryControl.start();
       await this.#endGeneration();
       this.#watch.reset(ids && this.outliving.warnOfSurvivor);
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;

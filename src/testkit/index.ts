@@ -16,7 +16,13 @@ export type { ByPartition, LagOptions, TestGroup, TestGroupState } from './group
 export { KafkaContainer, StartedKafkaContainer } from './kafka-container.ts';
 export type { RequestFilter, SeenRequest } from './requests/request-filter.ts';
 export { clusterFixture, type RunnerHooks, type UseClusterOptions, useCluster } from './runners.ts';
-export type { TestSecurity, TestSecurityOptions } from './security/security-types.ts';
+export type { TestSchemaRegistry } from './schema-registry.ts';
+export type {
+  CertificateFiles,
+  CertificateOptions,
+  TestSecurity,
+  TestSecurityOptions,
+} from './security/security-types.ts';
 export type { KillOptions, TestBroker, TestZooKeeper } from './servers.ts';
 export type { FaultKind } from './simulate/faults.ts';
 export type { SimulateOptions } from './simulate/options.ts';

@@ -17,7 +17,7 @@ const SECRETS = 'secrets.json';
 const PRIVATE_FILE = 0o600;
 const PRIVATE_DIRECTORY = 0o700;
 /** Java requires a truststore password. It protects nothing. */
-const TRUST_STORE_PASSWORD = 'changeit';
+export const TRUST_STORE_PASSWORD = 'changeit';
 
 export function makePrivateDirectory(disk: Disk, path: string): void {
   disk.makeDirectory(path, PRIVATE_DIRECTORY);

@@ -8,6 +8,7 @@ import type { ListOffsetsRequest } from '../../wire/kafka/messages/02-list-offse
 import type { CreateTopicsRequest } from '../../wire/kafka/messages/19-create-topics.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import type { Sender } from '../requests/request-filter.ts';
+import { DeletedTopics } from './deleted-topics.ts';
 
 type Fetch = Infer<typeof FetchRequest>;
 type FetchedTopic = { readonly topic: string; readonly topicId: string };
@@ -58,6 +59,7 @@ const memberKey = (groupId: string, memberId: string): string => JSON.stringify(
 export class ClientWatch {
   /** By `logKey`, the offset below which a cleaning has deleted the records. */
   readonly cleanedOffsets = new Map<string, number>();
+  readonly deletedTopics = new DeletedTopics();
   /** By topic, where external clients have asked to start. `earliest` wins, because lag checks ask for the latest. */
   readonly starts = new Map<string, 'earliest' | 'latest'>();
   /** The number of requests that have created topics. Auto-creation does not count. */
@@ -148,6 +150,7 @@ export class ClientWatch {
     this.members.clear();
     this.starts.clear();
     this.cleanedOffsets.clear();
+    this.deletedTopics.clear();
   }
 
   private record(broker: WatchedBroker, request: unknown, { apiKey, connection }: RequestContext): void {

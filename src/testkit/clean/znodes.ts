@@ -51,20 +51,20 @@ export function withSuperUser(layout: Layout, random: Random): Layout {
   return { ...layout, zookeeperSuperUser, zookeeperConfig: { ...zookeeperConfig, ...superDigest } };
 }
 
+const restoresAcls = (layout: Layout): boolean =>
+  layout.zookeeperSuperUser !== undefined && !layout.keepProtectedZnodes;
+
 /** The znodes of a new cluster. */
-export function initialZnodes({ brokerIds, zookeeperSuperUser }: Layout): Znodes {
-  const acl = zookeeperSuperUser ? OPEN_ACL : undefined;
+export function initialZnodes(layout: Layout): Znodes {
+  const acl = restoresAcls(layout) ? OPEN_ACL : undefined;
   const znodes = new Map<string, Znode>([['/', { data: Buffer.alloc(0), acl }]]);
-  if (brokerIds.length > 0) for (const path of SHARED_PARENTS) znodes.set(path, { data: null, acl });
+  if (layout.brokerIds.length > 0) for (const path of SHARED_PARENTS) znodes.set(path, { data: null, acl });
   return znodes;
 }
 
 /** Reads the root and the users' persistent znodes. */
-export async function captureZnodes(
-  client: ZooKeeperClient,
-  { brokerIds, zookeeperSuperUser }: Layout,
-): Promise<Znodes> {
-  const hasBrokers = brokerIds.length > 0;
+export async function captureZnodes(client: ZooKeeperClient, layout: Layout): Promise<Znodes> {
+  const hasBrokers = layout.brokerIds.length > 0;
   const znodes = new Map<string, Znode>();
   const visitChildren = async (parent: string): Promise<void> => {
     const names = await client.getChildren(parent).catch(except('NONODE'));
@@ -76,7 +76,7 @@ export async function captureZnodes(
     const [node, access] = await Promise.all([
       // An unreadable root is an error, because nothing could be cleaned.
       path === '/' ? client.getData(path) : client.getData(path).catch(except('NONODE', 'NOAUTH')),
-      zookeeperSuperUser ? client.getACL(path).catch(except('NONODE')) : undefined,
+      restoresAcls(layout) ? client.getACL(path).catch(except('NONODE')) : undefined,
     ]);
     if (node === undefined || node.stat.ephemeralOwner !== 0n) return;
     znodes.set(path, { data: node.data, acl: access?.acl });

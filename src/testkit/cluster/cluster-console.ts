@@ -15,28 +15,29 @@ interface Addresses {
 export class ClusterConsole {
   url: string | undefined;
   private readonly env: Env;
+  private readonly hasBrokers: boolean;
   private port: number;
   private running: RunningConsole | undefined;
 
-  constructor(env: Env, options: true | { readonly port?: number }) {
+  constructor(env: Env, options: true | { readonly port?: number }, hasBrokers: boolean) {
     const given = options === true ? {} : options;
     refuseUnknown('console', given, ['port']);
     this.env = env;
+    this.hasBrokers = hasBrokers;
     this.port = wholeNumber('console.port', given.port ?? 0, 0, 65_535);
   }
 
-  async start(
-    { bootstrapServers, zookeeperConnect, schemaRegistryUrl }: Addresses,
-    login?: UserAccess['options'],
-  ): Promise<void> {
+  async start(cluster: Addresses, login?: UserAccess['options']): Promise<void> {
     const { startConsole } = await import('../../console/server/console-server.ts');
     this.running = await startConsole(this.env, {
       host: LOOPBACK,
       port: this.port,
-      // The kit's client id keeps the console's requests out of faults and recorded traffic.
-      kafka: { bootstrapServers, clientId: KIT_CLIENT_ID, ...login },
-      zookeeper: { connectString: zookeeperConnect },
-      schemaRegistry: { url: schemaRegistryUrl },
+      zookeeper: { connectString: cluster.zookeeperConnect },
+      ...(this.hasBrokers && {
+        // The kit's client id keeps the console's requests out of faults and recorded traffic.
+        kafka: { bootstrapServers: cluster.bootstrapServers, clientId: KIT_CLIENT_ID, ...login },
+        schemaRegistry: { url: cluster.schemaRegistryUrl },
+      }),
     });
     this.url = this.running.url;
     this.port = Number(new URL(this.url).port);

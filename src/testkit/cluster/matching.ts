@@ -1,5 +1,6 @@
 import { isDeepStrictEqual, types } from 'node:util';
 import { parseJson } from '../../base/json.ts';
+import { parseWithBigints } from '../../base/json-integers.ts';
 import { isErrorOf } from '../../base/realm.ts';
 
 /** An asymmetric matcher of Jest or Vitest, such as `expect.any(Number)`. */
@@ -60,9 +61,11 @@ export function matchesBytes(bytes: Buffer | null, expected: unknown, isPartial 
   if (isBinary(expected)) return bytes.equals(viewOf(expected));
   const text = bytes.toString();
   if (types.isRegExp(expected)) return matches(text, expected, false);
-  const json = jsonIn(text);
+  const wanted = written(expected);
+  // Otherwise large integers stay numbers, which `expect.any(Number)` and rounded literals match.
+  const json = jsonIn(text, hasUnsafeBigint(wanted) ? parseWithBigints : parseJson);
   const fits = (reading: unknown): boolean => matches(reading, expected, isPartial);
-  if (!isMatcher(expected)) return json.some((value) => matches(value, written(expected), isPartial));
+  if (!isMatcher(expected)) return json.some((value) => matches(value, wanted, isPartial));
   if (expected.inverse !== true) return [...json, text].some(fits);
   // A negation would always hold for the reading that it is not about.
   const isAboutText = typeof expected.sample === 'string' || types.isRegExp(expected.sample);
@@ -81,9 +84,14 @@ function written(expected: unknown): unknown {
   return entries.length === 0 ? expected : Object.fromEntries(entries);
 }
 
-function jsonIn(text: string): unknown[] {
+function hasUnsafeBigint(expected: unknown): boolean {
+  if (typeof expected === 'bigint') return !Number.isSafeInteger(Number(expected));
+  return isObject(expected) && !isMatcher(expected) && Object.values(expected).some(hasUnsafeBigint);
+}
+
+function jsonIn(text: string, parse: (text: string) => unknown): unknown[] {
   try {
-    return [parseJson(text)];
+    return [parse(text)];
   } catch (error) {
     if (isErrorOf(error, SyntaxError)) return [];
     throw error;

@@ -1,4 +1,5 @@
 import { types } from 'node:util';
+import { stringifyWithBigints } from '../../base/json-integers.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { refuseUnknown } from '../common/checks.ts';
 import { type Notation, shown } from '../common/notation.ts';
@@ -64,7 +65,8 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   if (ArrayBuffer.isView(content))
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength);
   if (types.isAnyArrayBuffer(content)) return new Uint8Array(content);
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content, rejectNonJson));
+  if (typeof content === 'string') return Buffer.from(content);
+  return Buffer.from(stringifyWithBigints(content, (_holder, key, member) => rejectNonJson(key, member)));
 }
 
 /** Rejects values that JSON would encode as `{}` regardless of their content. */

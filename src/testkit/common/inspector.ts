@@ -29,6 +29,7 @@ export const QUICK_RETRIES = {
 } as const;
 
 const NO_QUORUM = 'ZooKeeper has no quorum: start, resume or heal its servers';
+const CLEANS_ANONYMOUSLY = 'ACLs apply to cleaning because of keepProtectedZnodes: omit that option';
 const NO_SUPER_USER =
   'ACLs apply to the test kit because zookeeperConfig configures DigestAuthenticationProvider: ' +
   'omit those settings, or use a client with credentials';
@@ -100,7 +101,7 @@ export class Inspector {
   }
 
   /** Runs `work` as the super user, if any, in a new session, because a test may have ended the previous one. */
-  async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>): Promise<T> {
+  async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>, isAnonymous = false): Promise<T> {
     const { blueprint } = this.nodes;
     const [serving] = this.nodes.servingZooKeepers;
     if (serving === undefined) throw new Error('no ZooKeeper server is serving: start a quorum first');
@@ -108,10 +109,10 @@ export class Inspector {
     const client = await ZooKeeperClient.connect(this.env, { connectString });
     const { zookeeperSuperUser } = blueprint.layout;
     try {
-      if (zookeeperSuperUser) await client.addAuth('digest', zookeeperSuperUser);
+      if (zookeeperSuperUser && !isAnonymous) await client.addAuth('digest', zookeeperSuperUser);
       return await work(client);
     } catch (error) {
-      if (isZooKeeperError(error, 'NOAUTH')) explain(error, NO_SUPER_USER);
+      if (isZooKeeperError(error, 'NOAUTH')) explain(error, isAnonymous ? CLEANS_ANONYMOUSLY : NO_SUPER_USER);
       throw error;
     } finally {
       await client.close();

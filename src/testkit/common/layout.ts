@@ -54,6 +54,8 @@ export interface Layout {
   readonly isSecured?: boolean;
   /** `user:password` for digest authentication. */
   readonly zookeeperSuperUser?: string;
+  /** Whether cleaning does without the super user. */
+  readonly keepProtectedZnodes?: boolean;
   readonly containers?: Required<ContainerOptions> | undefined;
   readonly config: Readonly<Record<string, string>>;
   readonly zookeeperConfig: Readonly<Record<string, string>>;

@@ -81,6 +81,7 @@ export const CLUSTER_REQUEST = {
   zookeeperPort: optionalInteger,
   schemaRegistryPort: optionalInteger,
   console: v.exactOptional(v.boolean()),
+  keepProtectedZnodes: v.exactOptional(v.boolean()),
   assertionTimeout: v.exactOptional(duration),
   logLevel: v.exactOptional(v.picklist(['trace', 'debug', 'info', 'warn', 'error', 'silent'])),
 };

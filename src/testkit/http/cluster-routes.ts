@@ -186,6 +186,18 @@ export const CLUSTER_ROUTES: Routes = {
       recent: cluster.history.recent().join('\n'),
     }),
   ),
+  'GET /clusters/:cluster/schema-registry': route(
+    { summary: 'Describe the schema registry', gives: { isRunning: v.boolean() } },
+    ({ cluster }) => ({ isRunning: cluster.schemaRegistry.isRunning }),
+  ),
+  'POST /clusters/:cluster/schema-registry/stop': route(
+    { summary: 'Stop the schema registry until start, clean or reset' },
+    ({ cluster }) => cluster.schemaRegistry.stop(),
+  ),
+  'POST /clusters/:cluster/schema-registry/start': route(
+    { summary: 'Start the schema registry at the same URL, with the schemas that it had' },
+    ({ cluster }) => cluster.schemaRegistry.start(),
+  ),
   ...serverRoutes('zookeeper'),
   ...serverRoutes('broker'),
   'POST /clusters/:cluster/brokers/:id/kill': route(

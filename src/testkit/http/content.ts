@@ -1,5 +1,6 @@
 /** The JSON form of records' keys and values, and of znodes' data. */
 import * as v from 'valibot';
+import { parseWithBigints } from '../../base/json-integers.ts';
 import { membersOf } from '../../base/json-members.ts';
 import { minifiedJson } from '../../base/minified-json.ts';
 
@@ -8,9 +9,11 @@ export const content = v.pipe(
   v.description('Text, null, bytes as {"$base64": "..."}, or any other value, which stands for its JSON'),
 );
 
-function refuseRounded(_key: string, value: unknown): unknown {
-  if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
-  throw new RangeError(`a number near ${value} would be rounded: send the record's JSON as a string`);
+/** Such a number is parsed as infinity, which would match null. */
+function refuseOverflow(_key: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return null;
+  if (typeof value !== 'number' || Number.isFinite(value)) return value;
+  throw new RangeError('a number exceeds the range of a double: expect the exact text instead');
 }
 
 const isBytes = (given: unknown): given is { $base64: unknown } =>
@@ -18,12 +21,17 @@ const isBytes = (given: unknown): given is { $base64: unknown } =>
 
 export function decodeContent(given: unknown): unknown {
   if (!isBytes(given)) {
-    JSON.stringify(given, refuseRounded);
+    JSON.stringify(given, refuseOverflow);
     return given;
   }
   const bytes = Buffer.from(String(given.$base64), 'base64');
   if (bytes.toString('base64') === given.$base64 && Object.keys(given).length === 1) return bytes;
   throw new TypeError('$base64 must be the only field, and hold standard base64 with padding');
+}
+
+/** The field `expected` of a validated body, with a bigint for each integer that a number would round. */
+export function exactlyExpected<T>(bodyText: string): T {
+  return (parseWithBigints(bodyText) as { expected: T }).expected;
 }
 
 /** The text of a member of a JSON object. Of repeated names the last counts, as in `JSON.parse`. */

@@ -68,7 +68,7 @@ export const NOTATIONS: Readonly<Record<'javascript' | 'python' | 'java', Notati
 
 /** The options and methods that the messages about bad input name, unless they are quoted or part of a longer name. */
 const NAMES =
-  /(?<![\w'"/-])(?:assertionTimeout|client(?:Certificates|Id)|diskFull|dropResponse|blackHole|expireSession|firstBrokerId|isolationLevel|killBroker|logLevel|(?:member|session|transactional)Id|moveLeader|(?:pattern|permission|resource)Type|resourceName|schemaRegistryPort|zookeeper(?:Config|Port))(?![\w/-])/g;
+  /(?<![\w'"/-])(?:assertionTimeout|client(?:Certificates|Id)|diskFull|dropResponse|blackHole|expireSession|firstBrokerId|isolationLevel|keepProtectedZnodes|killBroker|logLevel|(?:member|session|transactional)Id|moveLeader|(?:pattern|permission|resource)Type|resourceName|schemaRegistryPort|zookeeper(?:Config|Port))(?![\w/-])/g;
 
 /** Rewrites the names in a message about bad input. */
 export function withNamesOf(notation: Notation, message: string): string {

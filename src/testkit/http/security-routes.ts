@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path';
 import * as v from 'valibot';
 import type { TestSecurity } from '../security/security-types.ts';
 import type { Routes } from './cluster-pool.ts';
@@ -72,6 +73,30 @@ export const SECURITY_ROUTES: Routes = {
         containers ? cluster.containers.bootstrapServers : bootstrapServers,
         needsUser ? cluster.security.user(user, mechanism) : undefined,
       );
+    },
+  ),
+  'POST /clusters/:cluster/write-certificates': route(
+    {
+      summary:
+        "Write the CA's certificate and a user's certificate and key, as PEM files and PKCS #12 stores",
+      takes: {
+        directory: v.pipe(v.string(), v.description('An absolute path')),
+        user: v.exactOptional(v.string()),
+        password: v.exactOptional(v.pipe(v.string(), v.description('Of both stores. Default: changeit'))),
+      },
+      gives: {
+        ca: v.string(),
+        certificate: v.string(),
+        key: v.string(),
+        trustStore: v.string(),
+        keyStore: v.string(),
+        password: v.string(),
+      },
+    },
+    ({ cluster }, { directory, ...options }) => {
+      // The caller may have another working directory.
+      if (!isAbsolute(directory)) throw new TypeError('directory must be an absolute path');
+      return cluster.security.writeCertificates(directory, options);
     },
   ),
   'GET /clusters/:cluster/acls': route(

@@ -4,7 +4,7 @@ import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import type { ExpectedRecord, NewRecord, TestRecord } from '../cluster/records.ts';
 import type { Routes } from './cluster-pool.ts';
 import { TOPIC_OPTIONS } from './cluster-request.ts';
-import { asWritten, content, decodeContent, memberText } from './content.ts';
+import { asWritten, content, decodeContent, exactlyExpected, memberText } from './content.ts';
 import { integer, mapOf, optionalInteger, route, within } from './route.ts';
 
 const TOPIC = '/clusters/:cluster/topics/:topic';
@@ -115,8 +115,11 @@ export const TOPIC_ROUTES: Routes = {
       takes: { expected: v.union([integer, v.array(EXPECTED_RECORD)]), ...ASSERTION_OPTIONS },
       gives: { records: v.array(RECORD) },
     },
-    async ({ cluster, name }, { expected, ...options }) => {
-      const wanted = typeof expected === 'number' ? expected : expected.map(decodeRecord);
+    async ({ cluster, name, bodyText }, { expected, ...options }) => {
+      const wanted =
+        typeof expected === 'number'
+          ? expected
+          : exactlyExpected<typeof expected>(bodyText).map(decodeRecord);
       return { records: (await cluster.topic(name).shouldHave(wanted, options)).map(encodeRecord) };
     },
   ),
@@ -126,10 +129,9 @@ export const TOPIC_ROUTES: Routes = {
       takes: { expected: EXPECTED_RECORD, ...ASSERTION_OPTIONS },
       gives: { record: RECORD },
     },
-    async ({ cluster, name }, { expected, ...options }) => {
-      const found = await cluster
-        .topic(name)
-        .shouldContain(decodeRecord(expected), { partial: true, ...options });
+    async ({ cluster, name, bodyText }, { expected, ...options }) => {
+      const wanted = decodeRecord(exactlyExpected<typeof expected>(bodyText));
+      const found = await cluster.topic(name).shouldContain(wanted, { partial: true, ...options });
       return { record: encodeRecord(found) };
     },
   ),

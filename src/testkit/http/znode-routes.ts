@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import type { Content } from '../cluster/records.ts';
 import type { Routes } from './cluster-pool.ts';
-import { asWritten, content, decodeContent } from './content.ts';
+import { asWritten, content, decodeContent, exactlyExpected } from './content.ts';
 import { integer, route, within } from './route.ts';
 
 const ZNODES = 'POST /clusters/:cluster/znodes';
@@ -45,8 +45,10 @@ export const ZNODE_ROUTES: Routes = {
       summary: 'Wait until the znode has this data',
       takes: { ...PATH, expected: v.exactOptional(content), within },
     },
-    ({ cluster }, { path, expected = null, ...options }) =>
-      cluster.znode(path).shouldHave(decodeContent(expected) as Content, options),
+    ({ cluster, bodyText }, { path, expected, ...options }) =>
+      cluster
+        .znode(path)
+        .shouldHave(decodeContent(exactlyExpected<typeof expected>(bodyText) ?? null) as Content, options),
   ),
   [`${ZNODES}/should-have-children`]: route(
     {

@@ -66,12 +66,13 @@ export class BrokerInternals {
 
   /**
    * Calls a handler with the newest version it supports. Returns undefined if the broker does not support the
-   * API.
+   * API. With `sender`, the request is authorized as that client's.
    */
   async ask<Q extends Message, R extends Message>(
     broker: number,
     [request, response]: readonly [Q, R],
     draft: Draft<Q>,
+    sender?: RequestContext,
   ): Promise<Infer<R> | undefined> {
     const apiKey = request.key ?? -1;
     const handler = this.#insidesOf(broker).table.get(apiKey);
@@ -79,8 +80,6 @@ export class BrokerInternals {
     const { maxVersion: apiVersion } = handler;
     const [asking, answering] = [request.at(apiVersion), response.at(apiVersion)];
     const result = await handler.handle(asking.decode(asking.encode(draft)), {
-      apiKey,
-      apiVersion,
       correlationId: 0,
       clientId: KIT_CLIENT_ID,
       receivedMs: this.#host.env.clock.monotonicMs(),
@@ -95,6 +94,9 @@ export class BrokerInternals {
         clientSoftware: { name: 'unknown', version: 'unknown' },
         closeListeners: new Set(),
       },
+      ...sender,
+      apiKey,
+      apiVersion,
     });
     return answering.decode(answering.encode(result)) as Infer<R>;
   }

@@ -14,6 +14,7 @@ import { type BrokerSecurity, CONTAINER_LISTENER } from '../common/blueprint.ts'
 import { refuseUnknown } from '../common/checks.ts';
 import type { Inspector } from '../common/inspector.ts';
 import type { Layout } from '../common/layout.ts';
+import { writeCertificates } from './certificate-files.ts';
 import { ClusterAcls } from './cluster-acls.ts';
 import type { TestSecurity, TestSecurityOptions } from './security-types.ts';
 
@@ -98,7 +99,7 @@ export class SecuredBrokers implements BrokerSecurity {
       if (this.#isAnonymous) throw new TypeError(NO_AUTHENTICATION);
       return listOf('acls', acls).map(aclOf);
     };
-    return {
+    const security: TestSecurity = {
       protocol,
       mechanisms,
       users,
@@ -109,10 +110,13 @@ export class SecuredBrokers implements BrokerSecurity {
           mechanism,
           isMutual: this.#isMutual,
         }),
+      writeCertificates: async (directory, options) =>
+        writeCertificates(this.#env, security, directory, options),
       describeAcls: async () => inspector().admin.describeAcls(),
       createAcls: async (acls) => this.acls.create(inspector(), checked(acls)),
       deleteAcls: async (acls) => this.acls.delete(inspector(), checked(acls)),
     };
+    return security;
   }
 }
 

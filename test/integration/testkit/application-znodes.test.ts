@@ -55,6 +55,18 @@ describe("an application's znodes in a test cluster", { timeout: 60_000 }, () =>
       }
     });
 
+  it('survive cleaning with keepProtectedZnodes if an ACL protects them', async () => {
+    await using cluster = await startCluster({ brokers: 0, keepProtectedZnodes: true });
+    await (await cluster.zookeeperClient()).create('/shop', 'a', { acl: ONLY_SHOP });
+    await cluster.znode('/open').write('a');
+    await cluster.clean();
+    assert.deepEqual(await cluster.znode('/').children(), ['shop', 'zookeeper']);
+    await cluster.setBaseline();
+    await cluster.znode('/shop').write('b');
+    await cluster.clean();
+    assert.equal(await cluster.znode('/shop').read(), 'b');
+  });
+
   it('are open to the test kit whatever their ACL, but not to its clients', async () => {
     await using cluster = await startCluster({ brokers: 0 });
     const client = await cluster.zookeeperClient();

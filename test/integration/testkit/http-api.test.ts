@@ -53,6 +53,24 @@ describe("the test kit's HTTP API", { timeout: 120_000 }, () => {
     return { info, get: using('GET'), post: using('POST'), remove: using('DELETE') };
   }
 
+  it('compares every digit of a 64-bit integer', async () => {
+    const { post } = await start();
+    const [id, neighbor] = ['9007199254740993', '9007199254740992'];
+    await post('/topics/orders/produce', `{"records":[{"key":${id},"value":{"ids":[-${id}],"mass":6e24}}]}`);
+    await post('/znodes/write', `{"path":"/last","data":${id}}`);
+    for (const [path, fields] of [
+      ['/topics/orders/should-have', '"expected":[{"value":{"mass":6e24,"ids":[-ID]}}]'],
+      ['/topics/orders/should-contain', '"expected":{"key":ID}'],
+      ['/znodes/should-have', '"path":"/last","expected":ID'],
+    ] as const) {
+      await post(path, `{${fields.replace('ID', id)}}`);
+      await assert.rejects(
+        post(path, `{${fields.replace('ID', neighbor)},"within":100}`),
+        new RegExp(`422.*${neighbor}`, 's'),
+      );
+    }
+  });
+
   it('needs the token', async () => {
     for (const token of ['', 'wrong'])
       await assert.rejects(call('POST', '/clusters', {}, token), /401 UNAUTHORIZED/);
@@ -357,7 +375,8 @@ describe("the test kit's HTTP API", { timeout: 120_000 }, () => {
       ['/brokers/0/kill', {}, /400.*no broker 0/],
       ['/topics/orders/produce', { records: [{ value: { $base64: '!' } }] }, /400.*base64/],
       ['/topics/orders/produce', { records: [[]] }, /400/],
-      ['/topics/orders/should-contain', { expected: { value: { id: 2 ** 60 } } }, /400.*rounded/],
+      ['/topics/orders/should-contain', '{"expected":{"value":[1e999]}}', /400.*range of a double/],
+      ['/write-certificates', { directory: 'tls' }, /400.*absolute path/],
       ['/topics/orders/should-contain', { expected: [] }, /400.*not a list/],
       ['/topics/absent/read', {}, /409.*no topic absent/],
       ['/faults/kafka', { effect: 'delay' }, /400.*needs the field duration/],

@@ -42,6 +42,22 @@ describe("a test cluster's schema registry", () => {
     assert.deepEqual(await subjects(cluster), ['a', 'b', 'c', 'd']);
   });
 
+  it('stays stopped until start, clean or reset, and keeps its schemas', async () => {
+    const { schemaRegistry } = cluster;
+    await register(cluster, 'a');
+    for (const [start, expected] of [
+      [() => schemaRegistry.start(), ['a']],
+      [() => cluster.clean(), []],
+      [() => cluster.reset(), []],
+    ] as const) {
+      await schemaRegistry.stop();
+      assert.equal(schemaRegistry.isRunning, false);
+      await assert.rejects(subjects(cluster));
+      await start();
+      assert.deepEqual(await subjects(cluster), expected);
+    }
+  });
+
   it('neither triggers faults nor appears in recorded traffic', async () => {
     cluster.traffic.record();
     const fault = cluster.faults.on({ api: 'Produce' }).error('INVALID_RECORD');
