@@ -77,6 +77,9 @@ const COMPATIBLE_CHANGES: RowsByReason = {
     [[4], 'support/lesson-steps.ts', 'compiling line 71', 'compaction, fiveServers'],
     [[5], 'support/lesson-steps.ts', 'compiling line 84', 'fiveServers, fiveZxids'],
   ],
+  "a fixture reads a private member, which has no type in any release's declarations": [
+    [[6], 'manual/producer-bed.ts', 'compiling line 105', "implicitly has an 'any' type"],
+  ],
 };
 
 function exceptionsOf(kind: Exception['kind'], byReason: RowsByReason): Exception[] {
