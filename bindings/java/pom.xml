@@ -116,6 +116,11 @@
       <artifactId>${spring-boot.module}</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- javac warns without the annotations that Spring 6 was compiled with. -->
     <dependency>
       <groupId>com.google.code.findbugs</groupId>

@@ -82,6 +82,9 @@ public final class ClusterBuilder {
   /** Serves the web console at {@link TestCluster#consoleUrl}. */
   public ClusterBuilder console() { return set("console", true); }
 
+  /** Makes {@link TestCluster#clean} keep the znodes that an ACL protects. */
+  public ClusterBuilder keepProtectedZnodes() { return set("keepProtectedZnodes", true); }
+
   public ClusterBuilder assertionTimeout(Duration timeout) { return set("assertionTimeout", timeout); }
 
   public ClusterBuilder logLevel(ServerLogLevel level) { return set("logLevel", level); }

@@ -81,6 +81,7 @@ final class ClusterExtension
     if (settings.firstBrokerId() != 1) builder.firstBrokerId(settings.firstBrokerId());
     if (!settings.assertionTimeout().isEmpty()) builder.set("assertionTimeout", settings.assertionTimeout());
     if (!settings.containerHost().isEmpty()) builder.containerHost(settings.containerHost());
+    if (settings.keepProtectedZnodes()) builder.keepProtectedZnodes();
     ClusterSecurity.from(settings.security()).ifPresent(builder::security);
     var cluster = builder.start();
     ClusterLifecycle.beginTest(cluster);

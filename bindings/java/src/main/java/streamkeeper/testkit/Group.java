@@ -18,7 +18,7 @@ public final class Group {
   Group(Route route) { this.route = route; }
 
   /** A copy whose assertions have this timeout. */
-  public Group within(Duration timeout) { return new Group(route.with("within", timeout)); }
+  public Group within(Duration timeout) { return new Group(route.within(timeout)); }
 
   public String state() { return route.get("state").getAsString(); }
 

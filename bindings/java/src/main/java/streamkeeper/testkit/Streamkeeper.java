@@ -44,6 +44,9 @@ public @interface Streamkeeper {
   /** Such as "10 s". If empty, the test kit's default applies. */
   String assertionTimeout() default "";
 
+  /** Whether cleaning keeps the znodes that an ACL protects. */
+  boolean keepProtectedZnodes() default false;
+
   /** Whether nested classes that share a cluster start without the data from the first one's setup. */
   boolean isolateClasses() default false;
 }

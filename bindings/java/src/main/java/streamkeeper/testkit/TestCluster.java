@@ -68,6 +68,8 @@ public final class TestCluster implements AutoCloseable {
 
   public Server zookeeper(int id) { return new Server(route.at("zookeepers").at(id)); }
 
+  public TestSchemaRegistry schemaRegistry() { return new TestSchemaRegistry(route.at("schema-registry")); }
+
   public Topic topic(String name) { return new Topic(route.at("topics").at(name)); }
 
   public List<String> topics() { return route.at("topics").get("topics", new TypeToken<>() {}); }

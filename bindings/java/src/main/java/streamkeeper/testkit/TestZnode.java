@@ -12,7 +12,7 @@ public final class TestZnode {
   TestZnode(Route route) { this.route = route; }
 
   /** A copy whose assertions have this timeout. */
-  public TestZnode within(Duration timeout) { return new TestZnode(route.with("within", timeout)); }
+  public TestZnode within(Duration timeout) { return new TestZnode(route.within(timeout)); }
 
   /** Creates the znode and its parents if they are missing. */
   public void write(Object data) { route.with("data", Contents.encode(data)).post("write"); }

@@ -31,8 +31,17 @@ public final class Topic {
 
   Topic(Route route) { this.route = route; }
 
-  /** A copy whose calls send this option, such as isolationLevel, partial, replicas or config. */
-  public Topic with(String option, Object value) { return new Topic(route.with(option, value)); }
+  /** A copy with an option, such as isolationLevel, partial, replicas or config, for the calls that take it. */
+  public Topic with(String option, Object value) {
+    String actions = switch (option) {
+      case "within", "partial" -> Route.ASSERTIONS;
+      case "isolationLevel" -> "read|" + Route.ASSERTIONS;
+      case "replicas", "config" -> "create";
+      // The server refuses a misspelled option.
+      default -> ".*";
+    };
+    return new Topic(route.withFor(actions, option, value));
+  }
 
   /** A copy whose assertions have this timeout. */
   public Topic within(Duration timeout) { return with("within", timeout); }

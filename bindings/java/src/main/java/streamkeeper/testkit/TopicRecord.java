@@ -2,6 +2,7 @@ package streamkeeper.testkit;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Map;
  *
  * <p>A key or value is a string, a byte array, null, or a plain object, whose fields are written as JSON. An object
  * whose JSON depends on the serializer is refused: serialize it yourself, and use {@link #json}.
+ * A number is written as text. For the bytes of Kafka's serializers, use methods such as {@link #longKey} and {@link #ofLong}.
  */
 public final class TopicRecord {
   private static final List<String> PARTS = List.of("key", "value", "headers", "partition", "timestamp", "offset");
@@ -31,10 +33,25 @@ public final class TopicRecord {
 
   public static TopicRecord of(Object key, Object value) { return of(value).key(key); }
 
+  /** A value as IntegerSerializer writes it. */
+  public static TopicRecord ofInt(int value) { return of(intBytes(value)); }
+
+  /** A value as LongSerializer writes it. */
+  public static TopicRecord ofLong(long value) { return of(longBytes(value)); }
+
+  /** A value as DoubleSerializer writes it. */
+  public static TopicRecord ofDouble(double value) { return ofLong(Double.doubleToLongBits(value)); }
+
   /** A value in JSON. Assertions ignore its white space and the order of its fields. */
   public static TopicRecord json(String value) { return any().with("value", Contents.parse(value)); }
 
   public TopicRecord key(Object key) { return with("key", Contents.encode(key)); }
+
+  /** A key as IntegerSerializer writes it. */
+  public TopicRecord intKey(int key) { return key(intBytes(key)); }
+
+  /** A key as LongSerializer writes it. */
+  public TopicRecord longKey(long key) { return key(longBytes(key)); }
 
   public TopicRecord header(String name, String value) { return new TopicRecord(fields, Fields.with(headers, name, value)); }
 
@@ -51,6 +68,10 @@ public final class TopicRecord {
   public String toString() { return "TopicRecord" + fields; }
 
   private TopicRecord with(String name, Object value) { return new TopicRecord(Fields.with(fields, name, value), headers); }
+
+  private static byte[] intBytes(int number) { return ByteBuffer.allocate(Integer.BYTES).putInt(number).array(); }
+
+  private static byte[] longBytes(long number) { return ByteBuffer.allocate(Long.BYTES).putLong(number).array(); }
 
   /** Translates each form of a record that {@link Topic} accepts into that of the HTTP API. */
   static Object encode(Object record) {

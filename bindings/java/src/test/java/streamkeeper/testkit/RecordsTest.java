@@ -17,6 +17,9 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.DoubleSerializer;
+import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.apache.kafka.common.serialization.LongSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
@@ -115,6 +118,38 @@ class RecordsTest {
     large.create(TopicOptions.partitions(1).config("max.message.bytes", 5_000_000));
     large.produce("x".repeat(2_000_000));
     assertEquals(2_000_000, large.read().get(0).value().length());
+  }
+
+  @Test
+  void numbersAreTextUnlessTheRecordAsksForKafkasFormat() {
+    orders.produce(TopicRecord.of(1001, 3L).partition(0), TopicRecord.ofLong(Long.MIN_VALUE).intKey(1001).partition(0),
+        TopicRecord.ofInt(-3).longKey(7).partition(0), TopicRecord.ofDouble(0.1).partition(0));
+    try (var ints = new IntegerSerializer(); var longs = new LongSerializer(); var doubles = new DoubleSerializer()) {
+      orders.shouldHave(TopicRecord.of("1001", "3"), TopicRecord.of(ints.serialize("", 1001), longs.serialize("", Long.MIN_VALUE)),
+          TopicRecord.of(longs.serialize("", 7L), ints.serialize("", -3)), TopicRecord.of(doubles.serialize("", 0.1)));
+    }
+  }
+
+  @Test
+  void assertionsCompareAll64BitsOfAnId() {
+    orders.produce(TopicRecord.of(new Order("7", Long.MAX_VALUE)));
+    orders.shouldHave(TopicRecord.json("{\"cents\": 9223372036854775807, \"id\": \"7\"}"));
+    var neighbor = TopicRecord.of(new Order("7", Long.MAX_VALUE - 1));
+    assertThrows(AssertionError.class, () -> orders.within(Duration.ofMillis(1)).shouldHave(neighbor));
+  }
+
+  @Test
+  void theOptionsOfAHandleApplyToTheCallsThatTakeThem(TestCluster cluster) {
+    var minute = Duration.ofMinutes(1);
+    var topic = cluster.topic("options").within(minute).partial().readUncommitted().with("replicas", 1);
+    topic.create(1);
+    topic.produce(TopicRecord.of(new Order("7", 1)));
+    assertEquals(topic.read(), topic.shouldHave(TopicRecord.of(Map.of("id", "7"))));
+    assertEquals(Map.of("options-0", 1L), cluster.group("billing").within(minute).lag("options"));
+    var mode = cluster.znode("/mode").within(minute);
+    mode.write("on");
+    assertEquals("on", mode.read());
+    assertThrows(StreamkeeperException.class, () -> topic.with("isolation", "read_committed").read());
   }
 
   @Nested

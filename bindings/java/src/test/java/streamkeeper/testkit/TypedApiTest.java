@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +99,27 @@ class TypedApiTest {
     var error = assertThrows(ExecutionException.class, () -> Producers.send(properties, "orders"));
     assertInstanceOf(TopicAuthorizationException.class, error.getCause());
     assertTrue(cluster.client().tls().key().contains("PRIVATE KEY"));
+  }
+
+  @Test
+  @Streamkeeper
+  void theSchemaRegistryStopsAndStartsAtTheSameUrl(TestCluster cluster) throws IOException {
+    var subjects = URI.create(cluster.schemaRegistryUrl() + "/subjects").toURL();
+    cluster.schemaRegistry().stop();
+    assertFalse(cluster.schemaRegistry().isRunning());
+    assertThrows(IOException.class, subjects::openStream);
+    cluster.schemaRegistry().start();
+    try (var response = subjects.openStream()) {
+      assertEquals("[]", new String(response.readAllBytes()));
+    }
+  }
+
+  @Test
+  @Streamkeeper(brokers = 0, keepProtectedZnodes = true)
+  void keepProtectedZnodesStillCleansUnprotectedOnes(TestCluster cluster) {
+    cluster.znode("/open").write("data");
+    cluster.clean();
+    assertFalse(cluster.znode("/open").exists());
   }
 
   @Test

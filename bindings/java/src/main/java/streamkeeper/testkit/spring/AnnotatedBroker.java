@@ -28,6 +28,7 @@ final class AnnotatedBroker {
     propertyTexts(settings, resolve).forEach(options::brokerProperties);
     String containerHost = resolve.apply(settings.containerHost());
     if (!containerHost.isEmpty()) options.containerHost(containerHost);
+    if (settings.keepProtectedZnodes()) options.keepProtectedZnodes();
     ClusterSecurity.from(settings.security()).ifPresent(options::security);
     broker.afterPropertiesSet();
     return broker;

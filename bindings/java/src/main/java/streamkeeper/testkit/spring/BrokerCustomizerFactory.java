@@ -37,13 +37,13 @@ final class BrokerCustomizerFactory implements ContextCustomizerFactory {
   }
 
   /** Part of the context's cache key, so classes share a context only if their annotations are equal. */
-  private record Customizer(EmbeddedStreamkeeper settings) implements ContextCustomizer {
+  record Customizer(EmbeddedStreamkeeper settings) implements ContextCustomizer {
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       var broker = AnnotatedBroker.start(settings, context.getEnvironment()::resolvePlaceholders);
       var properties = new HashMap<>(broker.addresses);
       if (settings.security().length > 0) properties.putAll(ClusterProperties.security(broker.cluster()));
-      ClusterProperties.register(context, broker.cluster(), properties);
+      ApplicationConnection.register(context, configuration, broker.cluster(), properties);
       var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
       beans.registerSingleton(EmbeddedKafkaBroker.BEAN_NAME, broker);
       // Registered first, so that it stops after the application's clients.

@@ -31,7 +31,7 @@ final class BrokerExtension implements BeforeAllCallback, BeforeEachCallback,
     return BrokerCustomizerFactory.settingsOf(context.getRequiredTestClass());
   }
 
-  private static boolean usesSpring(ExtensionContext context) {
+  static boolean usesSpring(ExtensionContext context) {
     return AnnotationSupport.findRepeatableAnnotations(context.getTestClass(), ExtendWith.class).stream()
         .anyMatch(extensions -> List.of(extensions.value()).contains(SpringExtension.class))
         || context.getParent().filter(BrokerExtension::usesSpring).isPresent();

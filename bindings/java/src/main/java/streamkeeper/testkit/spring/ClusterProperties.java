@@ -3,14 +3,11 @@ package streamkeeper.testkit.spring;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.MapPropertySource;
-import org.springframework.core.env.StandardEnvironment;
 import streamkeeper.testkit.TestCluster;
 
 /** The Spring properties that connect an application to a cluster. */
 final class ClusterProperties {
-  private static final List<String> CLIENT_PREFIXES = List.of("spring.kafka.", "spring.kafka.producer.",
+  static final List<String> CLIENT_PREFIXES = List.of("spring.kafka.", "spring.kafka.producer.",
       "spring.kafka.consumer.", "spring.kafka.admin.", "spring.kafka.streams.");
 
   private ClusterProperties() {}
@@ -39,13 +36,5 @@ final class ClusterProperties {
       properties.put(prefix + "properties.security.protocol", protocol);
     }
     return properties;
-  }
-
-  /** Adds the cluster as a bean, and properties that only those of the test override. */
-  static void register(ConfigurableApplicationContext context, TestCluster cluster, Map<String, Object> properties) {
-    // The system properties may name the cluster of another cached context.
-    context.getEnvironment().getPropertySources().addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME,
-        new MapPropertySource("streamkeeper", properties));
-    context.getBeanFactory().registerSingleton("streamkeeperCluster", cluster);
   }
 }

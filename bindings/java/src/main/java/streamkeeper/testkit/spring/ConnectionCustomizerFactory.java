@@ -29,7 +29,7 @@ final class ConnectionCustomizerFactory implements ContextCustomizerFactory {
   }
 
   /** Includes the fields of superclasses, interfaces and enclosing classes. */
-  private static Set<Field> fieldsOf(Class<?> type) {
+  static Set<Field> fieldsOf(Class<?> type) {
     var fields = new HashSet<Field>();
     ReflectionUtils.doWithFields(type, fields::add, field -> field.isAnnotationPresent(StreamkeeperConnection.class));
     for (Field field : type.getFields()) {
@@ -40,7 +40,7 @@ final class ConnectionCustomizerFactory implements ContextCustomizerFactory {
   }
 
   /** Part of the context's cache key, so classes share a context only if they inherit the same field. */
-  private record Customizer(Field field) implements ContextCustomizer {
+  record Customizer(Field field) implements ContextCustomizer {
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       ReflectionUtils.makeAccessible(field);
@@ -53,7 +53,7 @@ final class ConnectionCustomizerFactory implements ContextCustomizerFactory {
         properties.putAll(ClusterProperties.bootstrapServers(cluster));
         properties.putAll(ClusterProperties.security(cluster));
       }
-      ClusterProperties.register(context, cluster, properties);
+      ApplicationConnection.register(context, configuration, cluster, properties);
     }
   }
 }

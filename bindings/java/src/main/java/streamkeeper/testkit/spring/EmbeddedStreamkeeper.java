@@ -72,6 +72,9 @@ public @interface EmbeddedStreamkeeper {
   /** Before each test, returns to the data that the cluster had before the class's first test. Needs JUnit 5 or later. */
   boolean clean() default false;
 
+  /** Whether cleaning keeps the znodes that an ACL protects. */
+  boolean keepProtectedZnodes() default false;
+
   /** Whether classes that share a context start without the data from the first one's setup. Needs {@link #clean}. */
   boolean isolateClasses() default false;
 }
