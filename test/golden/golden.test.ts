@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { checkFile } from '../support/golden-checks/check.ts';
 import { DRAWN_ROOT, GOLDEN_ROOT, GoldenDirectory } from '../support/golden-checks/tree.ts';
+import { RUNS_ALL_SEEDS } from '../support/seeds.ts';
 import { goldenChecks } from './checks/index.ts';
 
 function checkAll(directory: GoldenDirectory): void {
@@ -31,5 +32,5 @@ describe('golden data', () => {
 });
 
 describe('golden data with other names, sizes and sessions', () => {
-  checkAll(new GoldenDirectory(DRAWN_ROOT));
+  if (RUNS_ALL_SEEDS) checkAll(new GoldenDirectory(DRAWN_ROOT));
 });

@@ -11,6 +11,16 @@ export function sweep<T>(all: readonly T[], first = 1): readonly T[] {
   return RUNS_ALL_SEEDS ? all : all.slice(0, first);
 }
 
+/** The number of random cases or records: `all`, or only `quick` in `npm test`. */
+export function sweepSize(all: number, quick: number): number {
+  return RUNS_ALL_SEEDS ? all : quick;
+}
+
+/** For a sweep over positions, such as the bytes of a file: all of them, or only every `nth` in `npm test`. */
+export function sweepEvery<T>(nth: number, all: readonly T[]): readonly T[] {
+  return RUNS_ALL_SEEDS ? all : all.filter((_, index) => index % nth === 0);
+}
+
 /** The seeds `from` to `to`, inclusive. */
 export function seedRange(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, index) => from + index);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { sweep, sweepSize } from '../../support/seeds.ts';
 
 const SETTINGS = { 'controlled.shutdown.retry.backoff.ms': '5000', 'zookeeper.session.timeout.ms': '10000' };
 const PAIRS = [
@@ -45,7 +46,8 @@ async function handOver(cluster: ClusterSimulation, id: number, limitMs: number)
 
 describe('a controlled shutdown', () => {
   it('does not wait for brokers that are stopping too', async () => {
-    for (const seed of [1, 2, 3, 4, 5]) await run((cluster) => stopWithin(cluster, [1, 2, 3], 2000), seed);
+    for (const seed of sweep([1, 2, 3, 4, 5], 2))
+      await run((cluster) => stopWithin(cluster, [1, 2, 3], 2000), seed);
   });
 
   it('warns without waiting if the other replica is offline', () =>
@@ -121,7 +123,7 @@ describe('a controlled shutdown', () => {
 
   it('moves the leaderships of many partitions', () =>
     run(async (cluster) => {
-      await cluster.createTopic('wide', Array(500).fill([2, 3]));
+      await cluster.createTopic('wide', Array(sweepSize(500, 100)).fill([2, 3]));
       await handOver(cluster, 2, 10_000);
     }));
 });

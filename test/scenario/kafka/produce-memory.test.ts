@@ -40,6 +40,7 @@ for (const kind of ['plain', 'transactional']) {
     const cluster = new ClusterSimulation(1, {
       'streamkeeper.queued.max.produce.bytes': '1000000',
       'zookeeper.session.timeout.ms': '18000',
+      'transaction.state.log.num.partitions': '3',
     });
     const buffers: WeakRef<ArrayBufferLike>[] = [];
     cluster.interceptors.push((request, { apiKey }, next) => {

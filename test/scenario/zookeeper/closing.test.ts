@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../src/env/disk.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
+import { seedRange, sweepEvery } from '../../support/seeds.ts';
 import { ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
 import { create, ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
 
@@ -17,7 +18,7 @@ function filesOf(disk: Disk): string[] {
 describe('A ZooKeeper server that has been closed', () => {
   for (const syncMs of [1, 3, 10, 30]) {
     it(`leaves its files to the next one, though writes came to the end, with syncs of ${syncMs} ms`, async () => {
-      for (let seed = 1; seed <= 12; seed++) {
+      for (const seed of sweepEvery(3, seedRange(1, 12))) {
         const zk = new ZkSimulation(seed);
         await zk.run(async (server) => {
           const client = await zk.client();

@@ -125,7 +125,7 @@ function speller(random: SimRandom, registry: ReturnType<typeof newRegistry>, ty
 
 for (const type of ['AVRO', 'JSON'] as const)
   it(`every spelling of a generated ${type} schema gets its id, and no changed schema does`, async () => {
-    for (const seed of sweep(seedRange(1, 20), 4)) {
+    for (const seed of sweep(seedRange(1, 20), 2)) {
       const [random, registry, all] = [new SimRandom(seed), newRegistry(), [] as Model[]];
       const [model, spell] = [modelOf(random, all), speller(random, registry, type)];
       const { id } = await registry.register(await spell(model));

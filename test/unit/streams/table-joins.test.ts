@@ -18,6 +18,7 @@ import {
 import { valueHash } from '../../../src/streams/operators/tables/value-hash.ts';
 import { MemoryBytes } from '../../../src/streams/state/memory-bytes.ts';
 import { Task } from '../../../src/streams/task/task.ts';
+import { seedRange, sweep } from '../../support/seeds.ts';
 
 const text = stringSerde as Serde<unknown>;
 const serdes = { key: text, value: text };
@@ -113,7 +114,7 @@ async function converges(
   build: (graph: Graph) => TableNode,
   expected: (a: Rows, b: Rows) => [string, string][],
 ) {
-  for (let seed = 1; seed <= 40; seed++) {
+  for (const seed of sweep(seedRange(1, 40), 15)) {
     const random = new SimRandom(seed);
     const choose = (count: number) => random.below(count);
     const graph = new Graph();

@@ -6,7 +6,7 @@ import type {
   RebalanceProtocol,
 } from '../../../../src/clients/kafka/consumer/assignors/assignor.ts';
 import type { ConsumerOptions } from '../../../../src/clients/kafka/consumer/state/consumer-options.ts';
-import { sweep } from '../../../support/seeds.ts';
+import { sweep, sweepSize } from '../../../support/seeds.ts';
 import { ConsumerGroup } from './consumer-group.ts';
 
 async function tell(
@@ -26,7 +26,7 @@ const twice = (group: ConsumerGroup): string[] =>
   [...group.seen].filter(([, count]) => count > 1).map(([value]) => value);
 
 describe('a group of consumers', () => {
-  for (const assignor of ['range', 'roundrobin', 'sticky', 'cooperative-sticky'] as const) {
+  for (const assignor of sweep(['sticky', 'cooperative-sticky', 'range', 'roundrobin'] as const, 2)) {
     it(`reassigns the partitions as members join and leave (${assignor})`, async () => {
       await tell(21, { partitionAssignors: [assignor] }, async (group) => {
         group.join('a');
@@ -300,7 +300,7 @@ describe('every record is read, whatever happens to the group', () => {
           await tell(seed, { partitionAssignors: [assignor] }, async (group) => {
             for (const member of ['a', 'b', 'c']) group.join(member);
             await group.divided(2, 2, 2);
-            await Promise.all([group.send(120, 15_000), trouble(group)]);
+            await Promise.all([group.send(sweepSize(120, 40), 15_000), trouble(group)]);
             await group.divided(2, 2, 2);
             await group.allRead();
           });

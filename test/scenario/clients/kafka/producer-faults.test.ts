@@ -5,7 +5,7 @@ import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../src/clients/kafka/producer/producer-options.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { readPartition } from '../../../support/kafka/read-partition.ts';
-import { sweep } from '../../../support/seeds.ts';
+import { RUNS_ALL_SEEDS, sweep } from '../../../support/seeds.ts';
 
 const TOPIC = 'numbers';
 const SERVERS = { bootstrapServers: 'broker-1:9092,broker-2:9092,broker-3:9092' };
@@ -16,7 +16,7 @@ const REPLICAS = [
 ];
 /** The producer pauses for up to `maxPauseMs` after every seventh number. */
 const LOADS = sweep([
-  { seed: 2, maxPauseMs: 200 },
+  { seed: 2, maxPauseMs: RUNS_ALL_SEEDS ? 200 : 500 },
   { seed: 1, maxPauseMs: 20 },
 ]);
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { seedRange, sweep } from '../../../support/seeds.ts';
 import { ElectingHost } from '../../../support/zookeeper/election-hosts.ts';
 import { configOf } from '../../../support/zookeeper/election-net.ts';
 
@@ -111,7 +112,7 @@ describe('elections over simulated sockets', () => {
   });
 
   it('connections that break all the time delay it, no more', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of sweep(seedRange(1, 20), 4)) {
       await withServers(seed, [1, 2, 3, 4, 5], async (sim, servers) => {
         sim.network.conditions.resetProbability = 0.2;
         sim.network.conditions.maxDelayMs = 50;

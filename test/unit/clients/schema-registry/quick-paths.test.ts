@@ -18,8 +18,9 @@ import { valueOfMessage } from '../../../../src/formats/protobuf/message-value.t
 import { parseProto } from '../../../../src/formats/protobuf/proto-file.ts';
 import { compileProtobuf } from '../../../../src/formats/protobuf/protobuf-format.ts';
 import { compiled } from '../../../support/compiled-schema.ts';
+import { sweepSize } from '../../../support/seeds.ts';
 
-const CASES = 1500;
+const CASES = sweepSize(1500, 400);
 
 class WithGetter {
   get n() {

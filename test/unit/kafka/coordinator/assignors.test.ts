@@ -9,6 +9,7 @@ import { rangeAssignor } from '../../../../src/kafka/coordinator/group/modern/as
 import { simpleAssignor } from '../../../../src/kafka/coordinator/group/modern/assignors/simple.ts';
 import { uniformAssignor } from '../../../../src/kafka/coordinator/group/modern/assignors/uniform.ts';
 import { eachPartition, type Partitions } from '../../../../src/kafka/coordinator/group/state/partitions.ts';
+import { seedRange, sweep } from '../../../support/seeds.ts';
 
 const namesOf = (partitions: Partitions) => Array.from(eachPartition(partitions), (each) => each.join('-'));
 
@@ -21,7 +22,7 @@ interface Round {
 
 /** Members come and go, and each round begins with the targets of the one before. */
 function* rounds(assignor: Assignor, wantSame: boolean): Generator<Round> {
-  for (let seed = 1; seed <= 100; seed++) {
+  for (const seed of sweep(seedRange(1, 100), 25)) {
     const random = new SimRandom(seed);
     const pick = (count: number) => random.bytes(2).readUInt16BE() % count;
     const topics = ['a', 'b', 'c', 'd'].slice(pick(4));
@@ -121,7 +122,7 @@ describe('the assignor of share groups', () => {
 describe('with previous targets that overlap, or name deleted partitions and topics that were left', () => {
   for (const [name, assignor] of Object.entries({ uniformAssignor, rangeAssignor, simpleAssignor })) {
     it(`${name} assigns exactly the existing partitions, to subscribers`, () => {
-      for (let seed = 1; seed <= 300; seed++) {
+      for (const seed of sweep(seedRange(1, 300), 75)) {
         const random = new SimRandom(seed);
         const some = <T>(all: readonly T[]) => all.filter(() => random.chance(0.6));
         const [topics, numbers] = [

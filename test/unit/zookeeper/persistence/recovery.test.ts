@@ -7,6 +7,7 @@ import { encodeTxnEntry } from '../../../../src/wire/zookeeper/txn-entry.ts';
 import type { Recovered } from '../../../../src/zookeeper/persistence/recovery.ts';
 import { logHeader, writeRecord } from '../../../../src/zookeeper/persistence/txn-log-file.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
+import { sweepEvery } from '../../../support/seeds.ts';
 import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 describe('recovery', () => {
@@ -271,7 +272,8 @@ describe('a damaged snapshot', () => {
   it('is never loaded, wherever a bit flips or the file ends', async () => {
     const server = await serverWith(2);
     const content = server.env.disk.readFile(`${DIRECTORY}/snapshot.2`);
-    for (let at = 0; at < content.length; at++) {
+    const positions = sweepEvery(4, [...content.keys()]);
+    for (const at of positions) {
       // The text of a seal is not part of any checksum but the next one's; the last seal has no next.
       if (at >= content.length - 5) continue;
       const flipped = Buffer.from(content);
@@ -281,14 +283,14 @@ describe('a damaged snapshot', () => {
       assert.equal((await probe.recover()).snapshotZxid, 0, `flipped at ${at}`);
       await probe.store.close();
     }
-    for (let length = 0; length < content.length; length++) {
+    // Apart from the seals of sections that older releases did not write, these are complete snapshots.
+    const olderForms = [content.length - 21, content.length - 54];
+    for (const length of new Set([...positions, ...olderForms])) {
       server.overwrite('snapshot.2', content.subarray(0, length));
       const probe = new StoredServer(await copyOf(server.env));
       const { snapshotZxid, lastZxid } = await probe.recover();
       assert.equal(lastZxid, 2);
-      // Apart from the seals of sections that older releases did not write, it is a complete snapshot.
-      const isOlderForm = [content.length - 21, content.length - 54].includes(length);
-      assert.equal(snapshotZxid, isOlderForm ? 2 : 0, `cut at ${length}`);
+      assert.equal(snapshotZxid, olderForms.includes(length) ? 2 : 0, `cut at ${length}`);
       await probe.store.close();
     }
     await server.store.close();

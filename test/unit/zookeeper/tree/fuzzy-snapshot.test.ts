@@ -18,6 +18,7 @@ import { ZxidSource } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { SessionTracker } from '../../../../src/zookeeper/session/session-tracker.ts';
 import { applyTxn } from '../../../../src/zookeeper/tree/apply-txn.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
+import { sweepSize } from '../../../support/seeds.ts';
 import { treeLines } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const PATHS = [
@@ -33,7 +34,7 @@ const PATHS = [
 ];
 const ACLS = ['a:x', 'b:x', 'c:x'].map((id) => [{ perms: 31, id: { scheme: 'digest', id } }]);
 const MAX_BYTES = 1_000_000;
-const SEEDS = 250;
+const SEEDS = sweepSize(250, 80);
 
 /** A server that gets random writes to a few paths, and remembers its log. */
 class Writes {

@@ -5,6 +5,7 @@ import { readTreeStream } from '../../../../src/zookeeper/persistence/snapshot-r
 import { treeStream } from '../../../../src/zookeeper/persistence/snapshot-writer.ts';
 import { READ_ACL } from '../../../../src/zookeeper/tree/acl-cache.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
+import { seedRange, sweep, sweepSize } from '../../../support/seeds.ts';
 
 /** Reads and writes every node as an object. */
 class WithoutRuns extends DataTree {
@@ -84,12 +85,15 @@ describe('runs of leaves in a snapshot', () => {
           );
         },
       ),
+      { numRuns: sweepSize(100, 20) },
     );
   });
 
   it('are taken or refused as single nodes are, whichever byte is damaged', async () => {
     const whole = Buffer.concat(chunksOf(siblings(3), 1000));
-    for (let at = whole.indexOf('/1') - 4; at < whole.length; at++) {
+    const [first, second] = [whole.indexOf('/1') - 4, whole.indexOf('/2') - 4];
+    // The quick tests damage each byte of one node.
+    for (const at of sweep(seedRange(first, whole.length - 1), second - first)) {
       for (const byte of [0, 0x2f, 0x30, 0xff]) {
         const bytes = Buffer.from(whole).fill(byte, at, at + 1);
         assert.deepEqual(await loaded(new DataTree(), bytes), await loaded(new WithoutRuns(), bytes));
@@ -98,7 +102,7 @@ describe('runs of leaves in a snapshot', () => {
   });
 
   it('make objects of hardly any node', async (t) => {
-    const tree = siblings(5000);
+    const tree = siblings(sweepSize(5000, 1500));
     assert.ok([...tree.snapshotNodes({ roomBytes: () => 100_000, take: () => undefined })].length < 20);
     const copy = new DataTree();
     const { mock } = t.mock.method(copy, 'restoreNode');

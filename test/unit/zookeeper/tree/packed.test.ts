@@ -8,8 +8,10 @@ import { HashIndex, keyedHash } from '../../../../src/zookeeper/tree/packed/hash
 import { Listings } from '../../../../src/zookeeper/tree/packed/listings.ts';
 import { NONE, Slabs } from '../../../../src/zookeeper/tree/packed/slabs.ts';
 import { Span } from '../../../../src/zookeeper/tree/packed/span.ts';
+import { sweepSize } from '../../../support/seeds.ts';
 
 const LONG = { maxLength: 400, size: 'max' } as const;
+const LONG_RUNS = { numRuns: sweepSize(100, 20) };
 const KEY = Buffer.from('some key');
 
 const nodeOf = (zxid: number, bytes = 1, version = 0): DataNode =>
@@ -47,6 +49,7 @@ describe('slabs', () => {
           );
         }
       }),
+      LONG_RUNS,
     );
   });
 });
@@ -79,6 +82,7 @@ describe('the hash index', () => {
           assert.deepEqual(found, new Set([...model.keys()].filter((each) => model.get(each) === hash)));
         }
       }),
+      LONG_RUNS,
     );
   });
 });
@@ -159,7 +163,7 @@ describe('packed children', () => {
         });
         for (const [real, model] of given) assert.deepEqual(real, model);
       }),
-      { numRuns: 25 },
+      { numRuns: sweepSize(25, 4) },
     );
   });
 

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { addedBy, type Layout } from '../../../../../src/clients/kafka/maintenance/layout.ts';
 import { type Job, planJob } from '../../../../../src/clients/kafka/maintenance/plan.ts';
 import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
+import { seedRange, sweep } from '../../../../support/seeds.ts';
 
 function layoutOf(racks: readonly (string | null)[], assignments: readonly (readonly number[])[]): Layout {
   return {
@@ -56,7 +57,7 @@ const rackCount = ({ racks }: Layout, ids: Iterable<number>) =>
   new Set([...ids].map((id) => racks.get(id) ?? id)).size;
 
 async function forSeeds(check: (seed: number) => Promise<void>): Promise<void> {
-  for (let seed = 1; seed <= 150; seed++) {
+  for (const seed of sweep(seedRange(1, 150), 40)) {
     try {
       await check(seed);
     } catch (cause) {

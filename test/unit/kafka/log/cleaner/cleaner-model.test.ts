@@ -6,6 +6,7 @@ import { appendKeyed, compactedConfig, dataOf, type KeyValue } from '../../../..
 import { endMarker } from '../../../../support/kafka/log-batches.ts';
 import { DEFAULT_CLEANER_CONFIG } from '../../../../support/kafka/log-defaults.ts';
 import { loadedManager, logEnv } from '../../../../support/kafka/log-env.ts';
+import { sweepSize } from '../../../../support/seeds.ts';
 import { settle } from '../../../../support/settle.ts';
 
 const TOPIC = { topic: 'table', partition: 0 };
@@ -120,6 +121,6 @@ describe('log cleaner against a model', () => {
         assert.deepEqual(dataOf(log), survivors(written, log.logEndOffset));
       },
     );
-    await fc.assert(scenario, { numRuns: 60 });
+    await fc.assert(scenario, { numRuns: sweepSize(60, 20) });
   });
 });

@@ -17,12 +17,13 @@ import { cooperativeSticky } from '../../../../../../src/clients/kafkajs/common/
 import { roundRobin } from '../../../../../../src/clients/kafkajs/common/round-robin-assigner.ts';
 import type { PartitionAssigner } from '../../../../../../src/clients/kafkajs/types/consumer.ts';
 import { SimRandom } from '../../../../../../src/env/sim/sim-random.ts';
+import { sweepSize } from '../../../../../support/seeds.ts';
 
 /** The partitions of each member, in the order of the members. */
 type Shares = (readonly TopicPartition[])[];
 type Assign = (group: GroupSubscription) => Shares | Promise<Shares>;
 
-const SEEDS = 300;
+const SEEDS = sweepSize(300, 100);
 const TOPICS = ['a', 'b', 'c'];
 const RACKS = ['east', 'west', 'north'];
 const nameOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
