@@ -110,7 +110,6 @@ import { streamsKillsScenarios } from './scenarios/streams-kills.ts';
 import { streamsLargeStateScenario } from './scenarios/streams-large-state.ts';
 import { streamsTakeoverScenario } from './scenarios/streams-takeover.ts';
 import { streamsUpgradeScenarios } from './scenarios/streams-upgrade.ts';
-import { testFixtureScenarios } from './scenarios/test-fixtures.ts';
 import { testkitContainersScenario } from './scenarios/testkit-containers.ts';
 import { testkitResetScenario } from './scenarios/testkit-reset.ts';
 import { sevenDaysScenario } from './scenarios/testkit-seven-days.ts';
@@ -246,7 +245,6 @@ export const allScenarios: readonly Scenario[] = [
   testkitSuiteScenario,
   ...pythonKitScenarios,
   ...javaKitScenarios,
-  ...testFixtureScenarios,
   mainJobScenario,
   ...documentationScenarios,
   ...earlierReleasesScenarios,

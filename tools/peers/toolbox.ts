@@ -193,11 +193,6 @@ export class Toolbox {
     ]);
   }
 
-  /** Class path of JUnit 5 with its console launcher. */
-  junit(): Promise<string> {
-    return this.jars('junit', ['org.junit.platform:junit-platform-console-standalone:1.13.4']);
-  }
-
   /** The jar of Prometheus' agent for JMX, in the last version that leaves the names of its rules as they are. */
   async jmxExporter(): Promise<string> {
     const jars = await this.jars('jmx-exporter', ['io.prometheus.jmx:jmx_prometheus_javaagent:0.20.0']);

@@ -111,6 +111,41 @@ def test_a_late_request_and_a_marker_for_the_shared_cluster_cause_warnings(run):
     result.stdout.fnmatch_lines(["*usefixtures*", "*Override the fixture shared_kafka_cluster_options*"])
 
 
+@pytest.mark.parametrize(
+    ("strict", "outcomes"), [(False, {"passed": 7, "warnings": 3}), (True, {"passed": 4, "errors": 3})]
+)
+def test_options_without_effect_are_reported(run, pytester, strict, outcomes):
+    pytester.makeini(f"[pytest]\nkafka_cluster_strict = {strict}")
+    result = run("""
+        import pytest
+
+        @pytest.mark.kafka_cluster(brokers=0)
+        class TestDefaults:
+            def test_needs_no_cluster(self): ...
+            def test_uses_the_marker(self, kafka_cluster): ...
+
+            @pytest.mark.kafka_cluster(zookeeper=3)
+            def test_forgets_the_fixture(self): ...
+
+        @pytest.mark.kafka_cluster(brokers=0)
+        class TestWithoutTheFixture:
+            def test_forgets_it(self): ...
+
+        def test_unmarked(): ...
+        def test_starts_the_shared_cluster(shared_kafka_cluster): ...
+
+        class TestOtherOptions:
+            @pytest.fixture(scope="session")
+            def shared_kafka_cluster_options(self):
+                return {"brokers": 3}
+
+            def test_gets_one_broker(self, shared_kafka_cluster):
+                assert len(shared_kafka_cluster.brokers) == 1
+    """)
+    result.assert_outcomes(**outcomes)
+    result.stdout.fnmatch_lines(["*Add the argument kafka_cluster*", "*only in the top conftest.py*"])
+
+
 @pytest.mark.parametrize("fixture", ["kafka_cluster", "shared_kafka_cluster", "own_cluster"])
 def test_a_failure_shows_only_the_events_of_its_test(run, fixture):
     result = run(f"""

@@ -1,5 +1,9 @@
+from contextlib import closing
+
 import pytest
 from confluent_kafka.admin import AdminClient
+from kazoo.client import KazooClient
+from kazoo.security import make_digest_acl
 
 from streamkeeper import Containers, Security, StreamkeeperError
 
@@ -31,3 +35,14 @@ def test_the_listener_for_containers_advertises_its_host(cluster):
 def test_the_address_for_containers_needs_the_option(cluster):
     with pytest.raises(StreamkeeperError, match="containers=True"):
         _ = cluster.containers
+
+
+@pytest.mark.kafka_cluster(brokers=0, keep_protected_znodes=True)
+def test_cleaning_can_keep_protected_znodes(kafka_cluster):
+    with closing(KazooClient(kafka_cluster.zookeeper_connect)) as client:
+        client.start()
+        client.create("/open")
+        client.create("/shop", acl=[make_digest_acl("shop", "secret", all=True)])
+        client.stop()
+    kafka_cluster.clean()
+    assert kafka_cluster.znode("/").children() == ["shop", "zookeeper"]

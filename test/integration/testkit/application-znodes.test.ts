@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { connectZooKeeper } from '../../../src/clients/zookeeper/index.ts';
 import { startCluster } from '../../../src/testkit/index.ts';
+import { ConsoleCaller } from '../../support/console.ts';
 
 const ONLY_SHOP = [{ perms: 31, id: { scheme: 'digest', id: 'shop:digest' } }];
 
@@ -18,6 +19,15 @@ describe("an application's znodes in a test cluster", { timeout: 60_000 }, () =>
       }
       assert.throws(() => cluster.bootstrapServers, /only ZooKeeper/);
     });
+
+  it('appear in the console with brokers: 0', async () => {
+    await using cluster = await startCluster({ brokers: 0, console: true });
+    await cluster.znode('/shop/a').write('a');
+    assert.equal(
+      (await new ConsoleCaller(cluster.consoleUrl).call('znodeChildren', { path: '/shop' })).total,
+      1,
+    );
+  });
 
   it('are restored with their ACLs, although these exclude other clients', async () => {
     await using cluster = await startCluster({ brokers: 0 });

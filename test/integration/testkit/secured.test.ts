@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
 import { createConsumer, createProducer } from '../../../src/clients/kafka/index.ts';
+import { readPkcs12 } from '../../../src/security/tls/pkcs12.ts';
 import { startCluster } from '../../../src/testkit/index.ts';
+import { Workspace } from '../../../tools/workspace.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 
 const BASE = { topics: { orders: 1 }, logLevel: 'silent', assertionTimeout: '20 s' } as const;
@@ -21,6 +24,21 @@ async function send(bootstrapServers: string, options: object) {
 }
 
 describe('a secured test cluster', { timeout: 120_000 }, () => {
+  it("writes the chosen user's certificates to private files", async (t) => {
+    const workspace = new Workspace('certificates');
+    t.after(() => workspace.remove());
+    await using cluster = await startCluster({ security: true });
+    const { security } = cluster;
+    const { password, ...files } = await security.writeCertificates(workspace.path, { user: 'admin' });
+    const open = (path: string) => readPkcs12(readFileSync(path), password);
+    assert.equal(String(open(files.trustStore).trusted).trim(), security.ca.trim());
+    assert.equal(open(files.keyStore).keys[0]?.chain[0].subject, 'CN=admin');
+    if (process.platform !== 'win32')
+      for (const path of Object.values(files)) assert.equal(statSync(path).mode & 0o777, 0o600);
+    await assert.rejects(security.writeCertificates(workspace.path, { user: 'shop' }), /no user shop/);
+    await assert.rejects(security.writeCertificates(workspace.path, { password: 'é' }), /ASCII/);
+  });
+
   for (const protocol of ['SASL_SSL', 'SASL_PLAINTEXT', 'SSL'] as const)
     it(`applies ACLs with ${protocol}, also after a broker kill, a cleaning and a reset`, async () => {
       await using cluster = await startCluster({

@@ -1,3 +1,4 @@
+import os
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timezone
 from typing import Any
@@ -8,7 +9,7 @@ from ._containers import ContainerAddresses, Containers
 from ._faults import Faults
 from ._group import Group
 from ._process import connect
-from ._security import Acl, Mechanism, Security, decode_acl, encode_security
+from ._security import Acl, CertificateFiles, Mechanism, Security, decode_acl, encode_security
 from ._topic import Topic
 from ._znode import Znode
 
@@ -71,6 +72,24 @@ class ZooKeeper(Server):
         self._api.post("kill")
 
 
+class SchemaRegistry:
+    """While it is stopped, the registry keeps its URL and its schemas."""
+
+    def __init__(self, api: Resource) -> None:
+        self._api = api
+
+    @property
+    def is_running(self) -> bool:
+        return bool(self._api.get()["isRunning"])
+
+    def start(self) -> None:
+        self._api.post("start")
+
+    def stop(self) -> None:
+        """Lasts until `start`, or until the cluster is cleaned or reset."""
+        self._api.post("stop")
+
+
 class Cluster:
     """A running cluster, from `start_cluster` or a fixture of the pytest plugin."""
 
@@ -82,6 +101,7 @@ class Cluster:
         self.console_url: str | None = description["consoleUrl"]
         self.brokers = [self.broker(each["id"]) for each in description["brokers"]]
         self.zookeepers = [self.zookeeper(each["id"]) for each in description["zookeepers"]]
+        self.schema_registry = SchemaRegistry(self._api / "schema-registry")
         self.faults = Faults(self._api / "faults")
         self.is_closed = False
         self._containers: Mapping[str, Any] | None = description["containers"]
@@ -111,6 +131,18 @@ class Cluster:
         """The default user is the first besides `admin`. `containers` selects the address for containers."""
         settings = self._api.post("client-settings", user=user, mechanism=mechanism, containers=containers)
         return ClientSettings(settings)
+
+    def write_certificates(
+        self, directory: str | os.PathLike[str], *, user: str | None = None, password: str | None = None
+    ) -> CertificateFiles:
+        """Writes the CA's certificate, and a user's certificate and key. The default password is changeit."""
+        path = os.path.abspath(directory)
+        files = self._api.post("write-certificates", directory=path, user=user, password=password)
+        return CertificateFiles(
+            **{name: files[name] for name in ("ca", "certificate", "key", "password")},
+            trust_store=files["trustStore"],
+            key_store=files["keyStore"],
+        )
 
     def acls(self) -> list[Acl]:
         return [decode_acl(each) for each in (self._api / "acls").get()["acls"]]
@@ -191,6 +223,7 @@ def start_cluster(
     zookeeper_port: int | None = None,
     schema_registry_port: int | None = None,
     console: bool | None = None,
+    keep_protected_znodes: bool | None = None,
     assertion_timeout: Duration | None = None,
     log_level: str | None = None,
 ) -> Cluster:
@@ -215,6 +248,7 @@ def start_cluster(
         zookeeperPort=zookeeper_port,
         schemaRegistryPort=schema_registry_port,
         console=console,
+        keepProtectedZnodes=keep_protected_znodes,
         assertionTimeout=encode_duration(assertion_timeout),
         logLevel=log_level,
     )

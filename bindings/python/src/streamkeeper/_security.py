@@ -36,6 +36,19 @@ class Security:
     """By default, each user may use all topics, groups and transactional ids."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class CertificateFiles:
+    """Absolute paths. The stores are PKCS #12, and the other files are unencrypted PEM."""
+
+    ca: str
+    certificate: str
+    key: str
+    trust_store: str
+    key_store: str
+    password: str = field(repr=False)
+    """Of both stores."""
+
+
 def encode_security(security: Security | Mapping[str, object] | bool | None) -> object:
     fields = vars(security) if isinstance(security, Security) else security
     if isinstance(fields, Mapping) and isinstance(users := fields.get("users"), Mapping):

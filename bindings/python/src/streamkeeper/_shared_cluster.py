@@ -1,6 +1,6 @@
 """Tells the server which data of the shared cluster belongs to a fixture that outlives a test."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from ._cluster import Cluster
 
@@ -8,8 +8,9 @@ __tracebackhide__ = True
 
 
 class SharedCluster:
-    def __init__(self, cluster: Cluster, fixture_name: str) -> None:
+    def __init__(self, cluster: Cluster, fixture_name: str, options: Mapping[str, object]) -> None:
         self.cluster = cluster
+        self.options = options
         # The cluster's fixture, and the wider-scoped fixtures that depend on it.
         self.fixture_names = {fixture_name}
         # One entry for each of the server's nested baselines: whether its fixture is still set up.

@@ -7,11 +7,17 @@ from warnings import catch_warnings
 
 import pytest
 
+from . import _marker
 from ._cluster import Cluster, start_cluster
 from ._shared_cluster import SharedCluster
 
 _CLUSTER = pytest.StashKey[Cluster]()
 _SHARED = pytest.StashKey[SharedCluster]()
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    description = "fail a test before it runs if its cluster options have no effect"
+    parser.addini("kafka_cluster_strict", description, type="bool", default=False)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -20,18 +26,17 @@ def pytest_configure(config: pytest.Config) -> None:
     )
 
 
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """This hook also sees the tests that are not selected."""
+    if "kafka_cluster" in metafunc.fixturenames:
+        _marker.record_use(metafunc.definition)
+
+
 @pytest.fixture
 def kafka_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A clean Kafka and ZooKeeper cluster, with the options of the test's `kafka_cluster` markers."""
-    options: dict[str, Any] = {}
-    for node in request.node.listchain():
-        for marker in node.own_markers:
-            if marker.name != "kafka_cluster":
-                continue
-            if marker.args:
-                raise TypeError("The kafka_cluster marker takes only keyword arguments, such as brokers=3.")
-            options.update(marker.kwargs)
-    with start_cluster(**options) as cluster:
+    _marker.record_use(request.node)
+    with start_cluster(**_marker.options_of(request.node)) as cluster:
         request.node.stash[_CLUSTER] = cluster
         cluster._api.post("begin-test")
         yield cluster
@@ -52,7 +57,9 @@ def shared_kafka_cluster(
     The data of a session, module or class fixture that depends on it remains during that fixture's scope.
     """
     with start_cluster(**shared_kafka_cluster_options) as cluster:
-        request.config.stash[_SHARED] = SharedCluster(cluster, "shared_kafka_cluster")
+        request.config.stash[_SHARED] = SharedCluster(
+            cluster, "shared_kafka_cluster", shared_kafka_cluster_options
+        )
         yield cluster
         del request.config.stash[_SHARED]
 
@@ -84,17 +91,19 @@ def _warn_about_shared_cluster(request: pytest.FixtureRequest, declared: set[str
             "Use an argument or pytest.mark.usefixtures instead of getfixturevalue."
         )
         request.node.warn(pytest.PytestWarning(message))
-    if request.node.get_closest_marker("kafka_cluster") and "kafka_cluster" not in request.fixturenames:
-        message = (
-            "The kafka_cluster marker does not apply to shared_kafka_cluster. "
-            "Override the fixture shared_kafka_cluster_options."
-        )
-        request.node.warn(pytest.PytestWarning(message))
+
+
+def _ignored_options(request: pytest.FixtureRequest) -> str | None:
+    shared = request.config.stash.get(_SHARED, None)
+    values = (getattr(request.node, "funcargs", None) or {}).values()
+    return _marker.ignored_options(request, shared, any(type(each) is Cluster for each in values))
 
 
 @pytest.fixture(autouse=True)
 def _streamkeeper_begin_test(request: pytest.FixtureRequest) -> Iterator[None]:
     """pytest runs this after the fixtures of wider scopes, and before the test's own."""
+    if request.config.getini("kafka_cluster_strict") and (problem := _ignored_options(request)):
+        pytest.fail(problem, pytrace=False)
     shared = request.config.stash.get(_SHARED, None)
     for cluster in _clusters_of(request.node):
         if shared and cluster is shared.cluster:
@@ -106,6 +115,9 @@ def _streamkeeper_begin_test(request: pytest.FixtureRequest) -> Iterator[None]:
     declared = set(request.fixturenames)
     yield
     _warn_about_shared_cluster(request, declared)
+    # Only now is it known whether the test requests its cluster with getfixturevalue.
+    if problem := _ignored_options(request):
+        request.node.warn(pytest.PytestWarning(problem))
 
 
 def _shows_events(error: BaseException | None, cluster: Cluster) -> bool:
