@@ -84,6 +84,31 @@ export function writeClientFiles(
   writePrivateFile(disk, join(folder, 'client.properties'), propertiesOf(settings));
 }
 
+/** Writes only what one user needs for TLS, with the given password for both stores. Returns the paths. */
+export function writeTlsFiles(
+  { disk, random }: Env,
+  directory: string,
+  { name, certificate, key, ca }: Record<'name' | 'certificate' | 'key' | 'ca', string>,
+  password: string,
+): Record<'ca' | 'certificate' | 'key' | 'trustStore' | 'keyStore', string> {
+  const folder = join(directory, 'users', name);
+  makePrivateDirectory(disk, folder);
+  const write = (path: string, content: string | Buffer): string => {
+    writePrivateFile(disk, path, content);
+    return path;
+  };
+  return {
+    ca: write(join(directory, 'ca.pem'), ca),
+    certificate: write(join(folder, 'cert.pem'), certificate),
+    key: write(join(folder, 'key.pem'), key),
+    trustStore: write(join(directory, 'truststore.p12'), pkcs12TrustStore(random, [ca], password)),
+    keyStore: write(
+      join(folder, 'keystore.p12'),
+      pkcs12KeyStore(random, { key, chain: [certificate] }, password),
+    ),
+  };
+}
+
 function writeUser({ disk, random }: Env, directory: string, user: UserSecrets, access: UserAccess): void {
   const folder = join(directory, 'users', user.name);
   const at = (name: string): string => join(folder, name);

@@ -1,11 +1,6 @@
-import { join, resolve } from 'node:path';
-import {
-  makePrivateDirectory,
-  TRUST_STORE_PASSWORD,
-  writePrivateFile,
-} from '../../embedded/security/security-files.ts';
+import { resolve } from 'node:path';
+import { TRUST_STORE_PASSWORD, writeTlsFiles } from '../../embedded/security/security-files.ts';
 import type { Env } from '../../env/env.ts';
-import { pkcs12KeyStore, pkcs12TrustStore } from '../../security/tls/write-pkcs12.ts';
 import { refuseUnknown } from '../common/checks.ts';
 import type { CertificateFiles, CertificateOptions, TestSecurity } from './security-types.ts';
 
@@ -14,7 +9,7 @@ const STORE_PASSWORD = /^[ -~]+$/;
 
 /** Uses the file names of `start({ security })`. */
 export function writeCertificates(
-  { disk, random }: Env,
+  env: Env,
   security: TestSecurity,
   directory: string,
   options: CertificateOptions = {},
@@ -27,24 +22,8 @@ export function writeCertificates(
     throw new TypeError('specify the path of a directory for the certificates');
   if (typeof password !== 'string' || !STORE_PASSWORD.test(password))
     throw new TypeError("the stores' password must be one or more printable ASCII characters");
-  const { name, certificate, key } = security.user(user);
-  const { ca } = security;
-  const root = resolve(directory);
-  const folder = join(root, 'users', name);
-  makePrivateDirectory(disk, folder);
-  const write = (path: string, content: string | Buffer): string => {
-    writePrivateFile(disk, path, content);
-    return path;
-  };
   return {
-    ca: write(join(root, 'ca.pem'), ca),
-    certificate: write(join(folder, 'cert.pem'), certificate),
-    key: write(join(folder, 'key.pem'), key),
-    trustStore: write(join(root, 'truststore.p12'), pkcs12TrustStore(random, [ca], password)),
-    keyStore: write(
-      join(folder, 'keystore.p12'),
-      pkcs12KeyStore(random, { key, chain: [certificate] }, password),
-    ),
+    ...writeTlsFiles(env, resolve(directory), { ...security.user(user), ca: security.ca }, password),
     password,
   };
 }
