@@ -234,6 +234,7 @@ class RecordCheck implements RecordVisitor {
   maxTimestamp: Int64 = NO_TIMESTAMP;
   sequential = true;
   isJavaReadable = true;
+  readonly isStrict = true;
   private readonly isAppendTime: boolean;
   private readonly baseTimestamp: Int64;
   private index = 0;

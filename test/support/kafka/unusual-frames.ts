@@ -107,13 +107,19 @@ export const REBUILT_FRAMES: readonly Frame[] = [
   ['zstd', 'a skippable frame', 100, (body) => ['502a4d18', ZEROS, compress('zstd', body, 2)]],
 ];
 
-/** Damaged frames that are large enough to be decompressed in chunks. */
+/** Damaged frames that are large enough to be decompressed in chunks. Release 6 stored them. */
 export const REFUSED_FRAMES: readonly Frame[] = [
   [
     'gzip',
     'a wrong header checksum',
     200_000,
     (body) => ['1f8b08020000000000ff0000', gzipSync(body, { level: 0 }).subarray(10)],
+  ],
+  [
+    'gzip',
+    'a wrong header checksum after an extra field, a name and a comment',
+    200_000,
+    (body) => ['1f8b081e0000000000ff', '040041700000', '6100', '6200', '0000', gzipSync(body, { level: 0 }).subarray(10)],
   ],
   ['zstd', 'a wrong checksum', LARGE, (body) => [ZSTD, '0458', zstdBlocks(body), ZEROS]],
 ];

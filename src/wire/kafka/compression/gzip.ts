@@ -44,6 +44,27 @@ export function decompressGzip(bytes: Buffer, limitBytes: number): Buffer {
   }
 }
 
+const HEADER_BYTES = 10;
+const FLAGS_AT = 3;
+const Flag = { headerChecksum: 2, extra: 4, name: 8, comment: 16 } as const;
+
+/** Removes the first member's header checksum (RFC 1952, 2.3), because zlib always verifies it. */
+export function withoutHeaderChecksum(bytes: Buffer): Buffer {
+  const flags = bytes[FLAGS_AT] ?? 0;
+  if ((flags & Flag.headerChecksum) === 0 || bytes.length < HEADER_BYTES + 2) return bytes;
+  let at = HEADER_BYTES;
+  if ((flags & Flag.extra) !== 0) at += 2 + bytes.readUInt16LE(at);
+  for (const text of [Flag.name, Flag.comment]) {
+    if ((flags & text) === 0) continue;
+    const end = bytes.indexOf(0, at);
+    if (end < 0) return bytes;
+    at = end + 1;
+  }
+  const copy = Buffer.concat([bytes.subarray(0, at), bytes.subarray(at + 2)]);
+  copy[FLAGS_AT] = flags & ~Flag.headerChecksum;
+  return copy;
+}
+
 /**
  * Decompresses in chunks, each valid until the next. A runtime without zlib's stream handle, such as a browser,
  * returns one chunk of at most `oneStepLimitBytes`.

@@ -16,12 +16,12 @@ import { countSequences, RecentOffsets, SequenceReader } from './zstd-sequences.
  * Decompresses zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly library
  * does synchronously. Each chunk is valid until the next.
  */
-export function* unzstdChunks(bytes: Buffer): Generator<Buffer, void> {
+export function* unzstdChunks(bytes: Buffer, verifiesChecksums = true): Generator<Buffer, void> {
   const literals = new ZstdLiterals();
   for (let at = 0; at < bytes.length; ) {
     const frame = measureFrame(bytes, at);
     if (frame.skippable) yield NOTHING;
-    else yield* new FrameReader(bytes, frame, literals).blocks();
+    else yield* new FrameReader(bytes, frame, literals).blocks(verifiesChecksums);
     at = frame.end;
   }
 }
@@ -51,9 +51,9 @@ class FrameReader {
     this.out = Buffer.allocUnsafeSlow(Math.min(boundBytes, 2 * window + MAX_BLOCK_BYTES));
   }
 
-  *blocks(): Generator<Buffer, void> {
+  *blocks(verifiesChecksum: boolean): Generator<Buffer, void> {
     const { bytes, frame } = this;
-    const hash = frame.checksum === undefined ? undefined : new Xxh64();
+    const hash = verifiesChecksum && frame.checksum !== undefined ? new Xxh64() : undefined;
     let total = 0;
     for (let at = frame.blocksAt, isLast = false; !isLast; ) {
       const block = readBlockHeader(bytes, at);
@@ -70,7 +70,7 @@ class FrameReader {
       at = block.end;
       isLast = block.isLast;
     }
-    if (hash?.low32() !== frame.checksum) throw new DecompressionError('zstd frame has a wrong checksum');
+    if (hash !== undefined && hash.low32() !== frame.checksum) throw new DecompressionError('zstd frame has a wrong checksum');
     if (frame.contentBytes !== undefined && frame.contentBytes !== total) {
       throw new DecompressionError(
         `zstd frame decompresses to ${total} bytes but declares ${frame.contentBytes}`,

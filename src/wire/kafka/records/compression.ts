@@ -1,6 +1,6 @@
 import { unreachable } from '../../../base/assert.ts';
 import { DecompressionLimitError } from '../compression/errors.ts';
-import { compressGzip, decompressGzip, gunzipChunks } from '../compression/gzip.ts';
+import { compressGzip, decompressGzip, gunzipChunks, withoutHeaderChecksum } from '../compression/gzip.ts';
 import { compressLz4, decompressLz4, lz4Blocks, lz4Chunks } from '../compression/lz4-frame.ts';
 import {
   compressXerial,
@@ -98,15 +98,19 @@ function hasManyZstdBlocks(bytes: Buffer): boolean {
 /**
  * Like {@link decompress}, but in chunks, so that large output needs little memory. A chunk is valid until
  * the next is requested. Blocks without output yield empty chunks, because they cost time too.
+ *
+ * Only `isStrict` verifies gzip's header checksum and zstd's content checksum, because logs can contain batches
+ * with wrong ones. The batch CRC protects stored bytes.
  */
 export function* decompressInChunks(
   codec: CompressionName,
   bytes: Buffer,
   magic: Magic,
   limitBytes: number,
+  isStrict = false,
 ): Generator<Buffer, void> {
   let total = 0;
-  for (const chunk of chunksOf(codec, bytes, magic, limitBytes)) {
+  for (const chunk of chunksOf(codec, bytes, magic, limitBytes, isStrict)) {
     if (codec !== 'none') total += chunk.length;
     if (total > limitBytes) throw new DecompressionLimitError(limitBytes);
     let at = 0;
@@ -117,18 +121,18 @@ export function* decompressInChunks(
   }
 }
 
-function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitBytes: number): Iterable<Buffer> {
+function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitBytes: number, isStrict: boolean): Iterable<Buffer> {
   switch (codec) {
     case 'none':
       return [bytes];
     case 'gzip':
-      return gunzipChunks(bytes, Math.min(limitBytes, DEFAULT_UNCOMPRESSED_LIMIT_BYTES));
+      return gunzipChunks(isStrict ? bytes : withoutHeaderChecksum(bytes), Math.min(limitBytes, DEFAULT_UNCOMPRESSED_LIMIT_BYTES));
     case 'snappy':
       return snappyChunks(bytes, limitBytes);
     case 'lz4':
       return lz4Chunks(bytes, magic === 0);
     case 'zstd':
-      return unzstdChunks(bytes);
+      return unzstdChunks(bytes, isStrict);
     default:
       return unreachable(codec, 'codec');
   }

@@ -28,7 +28,7 @@ export function isJavaReadable(codec: CompressionName, bytes: Buffer, body: Buff
   }
 }
 
-/** For bytes that were decompressed in chunks. */
+/** For bytes that were decompressed in chunks, with `isStrict`. */
 export function* isJavaReadableInSteps(
   codec: CompressionName,
   bytes: Buffer,

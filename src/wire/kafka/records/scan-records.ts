@@ -24,6 +24,8 @@ const RECORDS_PER_US = 20;
 const CHUNK_US = 20;
 
 export interface RecordVisitor {
+  /** Set for batches that are not stored yet. See {@link decompressInChunks}. */
+  readonly isStrict?: boolean;
   visit(record: ScannedRecord): void;
   /** Called if Java's consumer may be unable to decompress the batch. */
   onUnreadableByJava?(): void;
@@ -71,7 +73,7 @@ function* scanInChunks(
   const walk = new RecordWalk(count);
   const raw = rawBody(batch);
   let bodyBytes = 0;
-  for (const chunk of decompressInChunks(batch.compression, raw, batch.magic, limitBytes)) {
+  for (const chunk of decompressInChunks(batch.compression, raw, batch.magic, limitBytes, visitor.isStrict)) {
     bodyBytes += chunk.length;
     walk.give(chunk);
     while (walk.next()) visitor.visit(walk);

@@ -3,9 +3,11 @@ import { describe, it } from 'node:test';
 import { inSteps } from '../../../../src/base/steps.ts';
 import { summarizeBatches, summaryAt } from '../../../../src/kafka/replica/batch-summaries.ts';
 import { type ValidationOptions, validateRecords } from '../../../../src/kafka/replica/validate-records.ts';
-import { BATCH_OVERHEAD, BatchField } from '../../../../src/wire/kafka/records/batch.ts';
+import { BATCH_OVERHEAD, BatchField, RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';
 import { compress } from '../../../../src/wire/kafka/records/compression.ts';
 import { readAll } from '../../../../src/wire/kafka/records/records.ts';
+import { readInSteps } from '../../../../src/wire/kafka/records/read-in-steps.ts';
+import { scanRecords } from '../../../../src/wire/kafka/records/scan-records.ts';
 import { atOnce } from '../../../support/at-once.ts';
 import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
 import {
@@ -57,6 +59,16 @@ describe("validation for Java's consumer", () => {
   for (const [codec, feature, valueBytes, encode] of REFUSED_FRAMES) {
     it(`refuses ${codec} with ${feature}`, () => {
       assert.throws(() => validated(framedBatch(codec, valueBytes, encode)), { error: 'CORRUPT_MESSAGE' });
+    });
+
+    it(`does not keep the cleaner or a search by time from reading stored ${codec} with ${feature}`, (t) => {
+      const bytes = framedBatch(codec, valueBytes, encode);
+      const batch = new RecordBatch(bytes, 0, bytes.length, 2);
+      const values = [...readInSteps(batch)].flatMap((read) => (typeof read === 'number' ? [] : [read.value]));
+      assert.deepEqual(values, [Buffer.alloc(valueBytes)]);
+      const visit = t.mock.fn();
+      atOnce(inSteps(() => scanRecords(batch, Number.POSITIVE_INFINITY, { visit })));
+      assert.equal(visit.mock.callCount(), 1);
     });
   }
 

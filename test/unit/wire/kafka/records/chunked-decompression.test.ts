@@ -153,7 +153,7 @@ describe('decompressing in chunks', () => {
       const frame = Buffer.concat([compress('zstd', content, 2), Buffer.alloc(4)]);
       frame.writeUInt8(frame.readUInt8(4) | 0x04, 4);
       const atOnce = () => decompress('zstd', frame, 2);
-      const inChunks = () => joined(decompressInChunks('zstd', frame, 2, size));
+      const inChunks = () => joined(decompressInChunks('zstd', frame, 2, size, true));
       for (const read of [atOnce, inChunks]) assert.throws(read, DecompressionError);
       frame.writeUInt32LE(hash.low32(), frame.length - 4);
       for (const read of [atOnce, inChunks]) assert.ok(read().equals(content), `${size} bytes`);
@@ -169,6 +169,8 @@ describe('decompressing in chunks', () => {
       'a length that is not said twice': changed(13),
       'a checksum': changed(stored.length - 8),
       'a length': changed(stored.length - 4),
+      'a header checksum that is missing': Buffer.from('1f8b08060000000000ff00', 'hex'),
+      'a name without an end': Buffer.from('1f8b080a0000000000ff616263', 'hex'),
       'no length': stored.subarray(0, -4),
       'bytes behind it': Buffer.concat([stored, Buffer.from('more')]),
     };
