@@ -50,9 +50,12 @@ export class NotificationQueue {
     return names.map((name) => this.#pathOf(name));
   }
 
-  /** The paths of the notifications that were first seen before a monotonic time. */
+  /**
+   * The paths of the notifications that were first seen before a monotonic time, oldest first. If a purge deleted
+   * the latest before the others, the queue would look as if it had been created again.
+   */
   seenBefore(timeMs: number): string[] {
-    return [...this.#seen].filter(([, atMs]) => atMs < timeMs).map(([name]) => this.#pathOf(name));
+    return [...this.#seen].filter(([, atMs]) => atMs < timeMs).map(([name]) => this.#pathOf(name)).sort();
   }
 
   stop(): void {

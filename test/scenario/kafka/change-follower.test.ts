@@ -92,6 +92,17 @@ describe('a follower of a long notification queue', () => {
       assert.deepEqual(await refreshedWithin(10), ['later']);
     }));
 
+  it('purges the oldest notifications first, in whatever order ZooKeeper lists them', (t) =>
+    withLongQueue(async ({ keeper, writer, refreshedWithin }) => {
+      const children = keeper.children.bind(keeper);
+      const names = children('/queue') ?? [];
+      t.mock.method(keeper, 'children', (path: string) => children(path)?.reverse() ?? null);
+      const deleted: string[] = [];
+      for (const name of names) await writer.exists(`/queue/${name}`, () => void deleted.push(name));
+      assert.deepEqual(await refreshedWithin(17 * 60_000), []);
+      assert.deepEqual(deleted, names);
+    }));
+
   it('purges old notifications, and keeps following', () =>
     withLongQueue(async ({ keeper, notify, refreshedWithin }) => {
       assert.deepEqual(await refreshedWithin(17 * 60_000), []);

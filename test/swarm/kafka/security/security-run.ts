@@ -23,6 +23,7 @@ import {
   type SecurityShape,
   securedServers,
   storeFixedAccess,
+  storeOldNotifications,
 } from './setup.ts';
 
 const CHANGES: ReadonlySet<number> = new Set([
@@ -100,6 +101,7 @@ class SecurityRun implements SystemRun {
     for (const server of cluster.zooKeepers.servers) server.bringUp();
     await cluster.waitFor('ZooKeeper serves', () => (cluster.zooKeepers.serve ? undefined : 'no quorum'));
     await storeFixedAccess(this.operator.env);
+    if (this.sim.random.branch('long queues').chance(0.4)) await storeOldNotifications(this.operator.env);
     await cluster.bringUp();
     await this.createTopic();
     const producing = application.produce(random.fork());

@@ -5,7 +5,8 @@ import '../../../../src/security/tls/read-stores.ts';
 import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
-import { aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';
+import { configChangePath } from '../../../../src/kafka/zk/znodes/config-change.ts';
+import { aclChangePrefix, aclChangesPaths, aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';
 import { JAAS_FILE_PROPERTY } from '../../../../src/security/sasl/jaas/jaas-file.ts';
 import type { ScramMechanism } from '../../../../src/security/sasl/scram-credential.ts';
 import { PASSWORDS, saslSettings, storedUser } from '../../../support/security/listener-users.ts';
@@ -17,6 +18,8 @@ import { BROKER_PORT, type BrokerChanges, ZK_PORT } from '../cluster/servers.ts'
 import { ENTRIES } from '../movers/ledger.ts';
 
 const INTERNAL_PORT = 9093;
+/** Enough for brokers to look up single notifications instead of listing the queue. */
+const OLD_NOTIFICATIONS = 100;
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 /** Stored, because a new signature is random and would change the trace of a seed. */
 export const TRUSTED = certificates('simulation-ca');
@@ -109,5 +112,17 @@ export async function storeFixedAccess(env: Env): Promise<void> {
   for (const parent of ['/config', '/config/users', '/kafka-acl', '/kafka-acl/Topic'])
     await client.create(parent, Buffer.alloc(0));
   for (const node of [...storedUsers, [path, acl] as const]) await client.create(node[0], node[1]);
+  await client.close();
+}
+
+/** Before the first broker starts: makes the queues of setting and ACL changes long, which a run's own changes rarely do. */
+export async function storeOldNotifications(env: Env): Promise<void> {
+  const client = await ZooKeeperClient.connect(env, { connectString: `zk1:${ZK_PORT}` });
+  const ofAcls = Object.values(aclChangesPaths).map((queue) => `${queue}/${aclChangePrefix}`);
+  for (const path of [configChangePath(), ...ofAcls]) {
+    await client.create(path.slice(0, path.lastIndexOf('/')), null);
+    const create = { op: 'create', path, data: null, mode: 'persistentSequential' } as const;
+    await client.multi(Array.from({ length: OLD_NOTIFICATIONS }, () => create));
+  }
   await client.close();
 }
