@@ -55,7 +55,10 @@ export class NotificationQueue {
    * the latest before the others, the queue would look as if it had been created again.
    */
   seenBefore(timeMs: number): string[] {
-    return [...this.#seen].filter(([, atMs]) => atMs < timeMs).map(([name]) => this.#pathOf(name)).sort();
+    return [...this.#seen]
+      .filter(([, atMs]) => atMs < timeMs)
+      .map(([name]) => this.#pathOf(name))
+      .sort();
   }
 
   stop(): void {

@@ -119,7 +119,14 @@ export const REFUSED_FRAMES: readonly Frame[] = [
     'gzip',
     'a wrong header checksum after an extra field, a name and a comment',
     200_000,
-    (body) => ['1f8b081e0000000000ff', '040041700000', '6100', '6200', '0000', gzipSync(body, { level: 0 }).subarray(10)],
+    (body) => [
+      '1f8b081e0000000000ff',
+      '040041700000',
+      '6100',
+      '6200',
+      '0000',
+      gzipSync(body, { level: 0 }).subarray(10),
+    ],
   ],
   ['zstd', 'a wrong checksum', LARGE, (body) => [ZSTD, '0458', zstdBlocks(body), ZEROS]],
 ];

@@ -70,7 +70,8 @@ class FrameReader {
       at = block.end;
       isLast = block.isLast;
     }
-    if (hash !== undefined && hash.low32() !== frame.checksum) throw new DecompressionError('zstd frame has a wrong checksum');
+    if (hash !== undefined && hash.low32() !== frame.checksum)
+      throw new DecompressionError('zstd frame has a wrong checksum');
     if (frame.contentBytes !== undefined && frame.contentBytes !== total) {
       throw new DecompressionError(
         `zstd frame decompresses to ${total} bytes but declares ${frame.contentBytes}`,

@@ -121,12 +121,21 @@ export function* decompressInChunks(
   }
 }
 
-function chunksOf(codec: CompressionName, bytes: Buffer, magic: Magic, limitBytes: number, isStrict: boolean): Iterable<Buffer> {
+function chunksOf(
+  codec: CompressionName,
+  bytes: Buffer,
+  magic: Magic,
+  limitBytes: number,
+  isStrict: boolean,
+): Iterable<Buffer> {
   switch (codec) {
     case 'none':
       return [bytes];
     case 'gzip':
-      return gunzipChunks(isStrict ? bytes : withoutHeaderChecksum(bytes), Math.min(limitBytes, DEFAULT_UNCOMPRESSED_LIMIT_BYTES));
+      return gunzipChunks(
+        isStrict ? bytes : withoutHeaderChecksum(bytes),
+        Math.min(limitBytes, DEFAULT_UNCOMPRESSED_LIMIT_BYTES),
+      );
     case 'snappy':
       return snappyChunks(bytes, limitBytes);
     case 'lz4':

@@ -5,8 +5,13 @@ import '../../../../src/security/tls/read-stores.ts';
 import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
+import {
+  aclChangePrefix,
+  aclChangesPaths,
+  aclPath,
+  encodeAcls,
+} from '../../../../src/kafka/zk/znodes/acl.ts';
 import { configChangePath } from '../../../../src/kafka/zk/znodes/config-change.ts';
-import { aclChangePrefix, aclChangesPaths, aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';
 import { JAAS_FILE_PROPERTY } from '../../../../src/security/sasl/jaas/jaas-file.ts';
 import type { ScramMechanism } from '../../../../src/security/sasl/scram-credential.ts';
 import { PASSWORDS, saslSettings, storedUser } from '../../../support/security/listener-users.ts';

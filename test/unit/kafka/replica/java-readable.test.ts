@@ -5,8 +5,8 @@ import { summarizeBatches, summaryAt } from '../../../../src/kafka/replica/batch
 import { type ValidationOptions, validateRecords } from '../../../../src/kafka/replica/validate-records.ts';
 import { BATCH_OVERHEAD, BatchField, RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';
 import { compress } from '../../../../src/wire/kafka/records/compression.ts';
-import { readAll } from '../../../../src/wire/kafka/records/records.ts';
 import { readInSteps } from '../../../../src/wire/kafka/records/read-in-steps.ts';
+import { readAll } from '../../../../src/wire/kafka/records/records.ts';
 import { scanRecords } from '../../../../src/wire/kafka/records/scan-records.ts';
 import { atOnce } from '../../../support/at-once.ts';
 import { TOPIC_SETTINGS } from '../../../support/kafka/replicas.ts';
@@ -64,7 +64,9 @@ describe("validation for Java's consumer", () => {
     it(`does not keep the cleaner or a search by time from reading stored ${codec} with ${feature}`, (t) => {
       const bytes = framedBatch(codec, valueBytes, encode);
       const batch = new RecordBatch(bytes, 0, bytes.length, 2);
-      const values = [...readInSteps(batch)].flatMap((read) => (typeof read === 'number' ? [] : [read.value]));
+      const values = [...readInSteps(batch)].flatMap((read) =>
+        typeof read === 'number' ? [] : [read.value],
+      );
       assert.deepEqual(values, [Buffer.alloc(valueBytes)]);
       const visit = t.mock.fn();
       atOnce(inSteps(() => scanRecords(batch, Number.POSITIVE_INFINITY, { visit })));
