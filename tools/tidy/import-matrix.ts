@@ -305,6 +305,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'env/node',
     'env/memory',
     'embedded',
+    'console/api/import-file.ts',
     'console/server',
     'streams/assignment',
     'lab/start-lab.ts',

@@ -1,13 +1,11 @@
-import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
-import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import { type PartitionOffset, readUntil } from '../../clients/kafka/consumer/read-until.ts';
+import { readUntil } from '../../clients/kafka/consumer/read-until.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
 import { idHeaderOf, isLikelyId, schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
-import { outputClosed } from '../../env/node/standard-output.ts';
+import { isOutputFull, outputClosed, outputDrained } from '../../env/node/standard-output.ts';
 import type { ChosenDecoder } from '../../formats/chosen/decoder.ts';
 import { rewind } from '../common/rewind.ts';
 import { OutputBuffer } from '../console/formatters/output-buffer.ts';
@@ -19,23 +17,33 @@ import {
   connectionWarnings,
   printConfigNotes,
 } from './connection.ts';
+import { watchForAbortedRecords } from './consume-aborted.ts';
 import { warnOfSkippedRecords, watchForDeletedTopics } from './consume-deletions.ts';
+import {
+  assign,
+  type Ends,
+  type PositionFlags,
+  positionInGroup,
+  warnOfStartAtEnd,
+} from './consume-positions.ts';
 import { missingTopics } from './notices.ts';
 import { decodedRecordJson, RecordDecoder } from './record-decoder.ts';
 import { recordFormat } from './record-format.ts';
-import { type Begin, parseBegin } from './record-range.ts';
+import { type Begin, isAfter, parseBegin, parseUntil } from './record-range.ts';
 import type { RegistryClientFlags } from './registry-address.ts';
 import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
-interface ConsumeFlags extends RegistryClientFlags {
+/** How often the consumer polls while it waits for the reader of its output. */
+const PAUSED_POLL_MS = 250;
+
+interface ConsumeFlags extends RegistryClientFlags, PositionFlags {
   readonly decode?: boolean;
   readonly keyFormat?: string;
   readonly valueFormat?: string;
-  readonly partition?: readonly number[];
   readonly offset?: string;
   readonly count?: number;
   readonly exit?: boolean;
-  readonly group?: string;
+  readonly until?: string;
   readonly format?: string;
   readonly keyDelimiter?: string;
   readonly delimiter?: string;
@@ -54,6 +62,13 @@ export async function consume(given: Context): Promise<number> {
     flags.offset ?? (flags.group === undefined ? 'beginning' : 'stored'),
     context.env.clock.nowMs(),
   );
+  const until = flags.until === undefined ? undefined : parseUntil(flags.until, context.env.clock.nowMs());
+  if (flags.group !== undefined && until !== undefined)
+    throw new UsageError(
+      'with --group, the group assigns the partitions: omit --until, or stop with --count',
+    );
+  if (until !== undefined && isAfter(begin, until))
+    throw new UsageError(`--until ${flags.until} is before --offset ${flags.offset}: swap them`);
   if (flags.group !== undefined && (flags.exit === true || flags.partition !== undefined)) {
     throw new UsageError('with --group, the group assigns the partitions: omit --partition and --exit');
   }
@@ -82,24 +97,30 @@ export async function consume(given: Context): Promise<number> {
       onAssigned: async (assigned) => {
         const fresh = assigned.filter((partition) => !started.has(partitionKey(partition)));
         for (const partition of fresh) started.add(partitionKey(partition));
+        // Not awaited, so that a partition without a leader does not delay the others.
+        if (begin === 'stored' && !hasResetPolicy) void warnOfStartAtEnd(context, consumer, fresh);
         await positionInGroup(context, consumer, fresh, begin);
       },
     },
   });
   warnOfSkippedRecords(consumer, context.output);
+  const onPrinted =
+    context.output.warnsOnTerminal && !properties.has('isolation.level')
+      ? watchForAbortedRecords(consumer, context.output)
+      : undefined;
   const watch = watchForDeletedTopics(consumer, (error) => {
     if (flags.exit === true) deleted.abort(error);
     else context.output.warn(`${error.message}. Waiting for it to be recreated`);
   });
   try {
     const ends =
-      flags.group === undefined ? await assign(context, consumer, begin, hasResetPolicy) : undefined;
+      flags.group === undefined ? await assign(context, consumer, begin, until, hasResetPolicy) : undefined;
     if (ends === undefined) {
       for (const [topic, similar] of await missingTopics(context, context.args))
         context.output.warn(`topic ${topic} does not exist yet${similar}`);
       consumer.subscribe(context.args);
     }
-    await readAll(context, consumer, { print, decoder }, flags.exit === true ? ends : undefined);
+    await readAll(context, consumer, { print, decoder, onPrinted }, flags.exit === true ? ends : undefined);
     // Skip the commit if standard output was closed, so that unread records are delivered again.
     if (flags.group !== undefined && !closed.aborted) await consumer.commit();
   } catch (error) {
@@ -154,96 +175,13 @@ function consumerOptions({ flags, output }: Context, begin: Begin, properties: M
   return options;
 }
 
-type Ends = readonly PartitionOffset[];
-
-/** Assigns the partitions and seeks to the start position. Returns their current end offsets. */
-async function assign(
-  context: Context,
-  consumer: Consumer,
-  begin: Begin,
-  hasResetPolicy: boolean,
-): Promise<Ends> {
-  const { flags, args, signal } = context;
-  await using admin = connectAdmin(context, { isSecond: true });
-  const topics = await admin.describeTopics(args, { signal });
-  const partitions = [...topics.values()].flatMap((topic) =>
-    topic.partitions
-      .filter(({ partition }) => flags.partition === undefined || flags.partition.includes(partition))
-      .map(({ partition }) => ({ topic: topic.name, partition })),
-  );
-  if (partitions.length === 0) throw new UsageError('there is no such partition');
-  for (const wanted of flags.partition ?? []) {
-    if (!partitions.some(({ partition }) => partition === wanted))
-      context.output.warn(`--partition ${wanted} has no effect, because there is no such partition`);
-  }
-  consumer.assign(partitions);
-  const ends = await consumer.endOffsets(partitions, { signal });
-  await position(consumer, partitions, ends, begin);
-  if (typeof begin === 'object' && 'offset' in begin && !hasResetPolicy)
-    consumer.seekToEnd(await endingBefore(admin, partitions, begin.offset, signal));
-  return ends;
-}
-
-/** Applies `--offset` to newly assigned partitions. A committed offset takes precedence. */
-async function positionInGroup(
-  { flags, output, signal }: Context,
-  consumer: Consumer,
-  partitions: readonly TopicPartition[],
-  begin: Begin,
-): Promise<void> {
-  if (begin === 'stored' || partitions.length === 0) return;
-  const committed = await consumer.committed(partitions, { signal });
-  if (committed.length > 0) {
-    const offsets = committed.map((one) => `${partitionKey(one)}@${one.offset}`).join(', ');
-    output.warn(
-      `--offset does not apply where group ${flags.group} has committed (${offsets}): use streamkeeper group reset to move it`,
-    );
-  }
-  const keys = new Set(committed.map(partitionKey));
-  const others = partitions.filter((partition) => !keys.has(partitionKey(partition)));
-  // The reset policy handles the beginning and the end.
-  if (typeof begin === 'string' || others.length === 0) return;
-  const ends = await consumer.endOffsets(others, { signal });
-  if (!('offset' in begin)) return position(consumer, others, ends, begin);
-  // Stay within the log, because the default reset policy would skip the records that remain.
-  await seekWithin(consumer, ends, () => begin.offset);
-}
-
-/** Seeks to the offset that `wanted` derives from each end offset, or to the nearest one in the log. */
-async function seekWithin(consumer: Consumer, ends: Ends, wanted: (end: number) => number): Promise<void> {
-  const begins = await consumer.beginningOffsets(ends);
-  for (const end of ends) {
-    const first = begins.find(({ topic, partition }) => topic === end.topic && partition === end.partition);
-    consumer.seek(end, Math.max(first?.offset ?? 0, Math.min(wanted(end.offset), end.offset)));
-  }
-}
-
-/** Returns the partitions whose high watermark is below the offset. A reset would read them from the beginning. */
-async function endingBefore(
-  admin: Admin,
-  partitions: readonly TopicPartition[],
-  offset: number,
-  signal: AbortSignal,
-): Promise<TopicPartition[]> {
-  const queries = partitions.map((partition) => ({ ...partition, at: 'latest' as const }));
-  const ends = await admin.listOffsets(queries, { isolationLevel: 'read_uncommitted', signal });
-  return [...ends.values()].filter((end) => end.offset < offset);
-}
-
-async function position(
-  consumer: Consumer,
-  partitions: readonly TopicPartition[],
-  ends: Ends,
-  begin: Begin,
-): Promise<void> {
-  if (begin === 'end') consumer.seekToEnd();
-  else if (typeof begin === 'string') consumer.seekToBeginning();
-  else if ('timestampMs' in begin) await consumer.seekToTime(begin.timestampMs, partitions);
-  else if ('offset' in begin) for (const partition of partitions) consumer.seek(partition, begin.offset);
-  else await seekWithin(consumer, ends, (end) => end - begin.beforeEnd);
-}
-
 type Print = (record: ConsumerRecord, output: OutputBuffer) => void;
+
+interface Printing {
+  readonly print: Print;
+  readonly decoder: RecordDecoder | undefined;
+  readonly onPrinted: ((record: ConsumerRecord) => void) | undefined;
+}
 
 /** Adds one warning for the first value that has a schema id. */
 function namingDecode({ output }: Context, print: Print): Print {
@@ -276,7 +214,7 @@ function printer({ flags, output }: Context): Print {
 async function readAll(
   { flags, output, signal }: Context,
   consumer: Consumer,
-  { print, decoder }: { readonly print: Print; readonly decoder: RecordDecoder | undefined },
+  { print, decoder, onPrinted }: Printing,
   ends: Ends | undefined,
 ): Promise<void> {
   const buffer = new OutputBuffer();
@@ -293,6 +231,7 @@ async function readAll(
         if (signal.aborted) return;
         throw error;
       }
+      onPrinted?.(record);
       if (--left > 0) continue;
       // Seek back, so that unprinted records are not committed.
       rewind(consumer, records.slice(index + 1));
@@ -310,9 +249,28 @@ async function* polls(
   signal: AbortSignal,
 ): AsyncGenerator<readonly ConsumerRecord[]> {
   try {
-    if (ends === undefined) while (!signal.aborted) yield await consumer.poll({ signal });
-    else for await (const { records } of readUntil(consumer, ends, { signal })) yield records;
+    if (ends === undefined) while (!signal.aborted) yield await nextRecords(consumer, signal);
+    else
+      for await (const { records } of readUntil(consumer, ends, { signal })) {
+        yield records;
+        await outputDrained(signal);
+      }
   } catch (error) {
     if (!signal.aborted) throw error;
   }
+}
+
+/** While the reader of the output is behind, polls with paused partitions, so that the consumer stays in its group. */
+async function nextRecords(consumer: Consumer, signal: AbortSignal): Promise<readonly ConsumerRecord[]> {
+  for (;;) {
+    await outputDrained(signal, PAUSED_POLL_MS);
+    signal.throwIfAborted();
+    if (!isOutputFull()) break;
+    consumer.pause();
+    const ofNewPartitions = await consumer.poll({ signal, timeoutMs: 1 });
+    if (ofNewPartitions.length > 0) return ofNewPartitions;
+  }
+  const paused = consumer.paused();
+  if (paused.length > 0) consumer.resume(paused);
+  return consumer.poll({ signal });
 }

@@ -205,7 +205,7 @@ function declareGroup(group: Command): void {
   kafka(group.command('reset').argument('<group>').description('reset the offsets of an inactive group'))
     .requiredOption(
       '--to <where>',
-      'earliest, latest, an offset, or @TIME, such as @2026-01-31T12:00Z or @-30m',
+      'earliest, latest, an offset, +N or -N from the current offset, or @TIME, such as @2026-01-31T12:00Z or @-30m',
     )
     .option(
       '-t, --topic <topic[:partitions]>',
@@ -223,7 +223,7 @@ function declareGroup(group: Command): void {
 /** Declares `produce` and `consume`, with kcat's short flags. */
 export function declareRecordCommands(program: Command): void {
   kafka(program.command('produce').argument('<topic>').argument('[value...]'))
-    .description('send values, or each line of standard input')
+    .description('send values, files, exports or lines of standard input')
     .option('-k, --key <key>', 'key of all records')
     .option('-H, --header <name=value>', 'add a header to every record', collected)
     .option('-p, --partition <n>', 'target partition (default: chosen by key)', wholeNumber(0))
@@ -231,6 +231,19 @@ export function declareRecordCommands(program: Command): void {
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd')
     .option('-a, --acks <n>', 'all, 1 or 0')
     .option('--tombstone', 'send the key without a value')
+    .addOption(
+      new Option('--file <path>', 'send a file as one record; - is standard input')
+        .argParser<string[]>(collected)
+        .conflicts(['tombstone', 'keyDelimiter']),
+    )
+    .addOption(
+      new Option(
+        '--import',
+        'copy the records that consume --json printed, from standard input or the files given as values',
+      ).conflicts(['file', 'key', 'keyDelimiter', 'tombstone', 'encode']),
+    )
+    .addOption(implying('import', '--keep-partitions', 'use the exported partitions').conflicts('partition'))
+    .addOption(implying('import', '--keep-timestamps', 'use the exported timestamps'))
     .option('--encode', 'encode JSON with the latest schemas of TOPIC-value and, if it exists, TOPIC-key')
     .addOption(implying('encode', ...REGISTRY_URL))
     .addOption(
@@ -247,7 +260,8 @@ export function declareRecordCommands(program: Command): void {
     .action(streamingAction(async () => (await import('./produce.ts')).produce));
   kafka(program.command('consume').argument('<topic...>').description('print records'))
     .option('-p, --partition <n>', 'only this partition', numbers)
-    .option('-o, --offset <where>', 'beginning, end, stored, N, -N (the last N), or s@TIME')
+    .option('-o, --offset <where>', 'beginning, end, stored, N, -N (the last N of each partition), or s@TIME')
+    .addOption(implying('exit', '--until <where>', 'stop before this offset or @TIME'))
     .option('-n, --count <n>', 'exit after this many records', wholeNumber(0))
     .option('-e, --exit', 'exit after the last record')
     .option('-g, --group <id>', 'read as a member of this group')

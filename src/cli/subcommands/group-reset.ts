@@ -20,7 +20,12 @@ interface ResetFlags extends ConnectionFlags {
 }
 
 type Context = SubcommandContext<ResetFlags>;
-type Target = 'earliest' | 'latest' | number | { readonly timestampMs: number };
+type Target =
+  | 'earliest'
+  | 'latest'
+  | number
+  | { readonly timestampMs: number }
+  | ((partition: TopicPartition) => number);
 
 interface Group {
   readonly groupId: string;
@@ -36,7 +41,7 @@ export async function resetGroup(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
   const [groupId = ''] = args;
   const nowMs = env.clock.nowMs();
-  const target = targetOf(flags.to ?? '', nowMs);
+  const given = targetOf(flags.to ?? '', nowMs);
   await using admin = connectAdmin(context);
   const group = await groupOf(admin, groupId, context);
   const previous = await positionsOf(admin, group, signal);
@@ -47,6 +52,8 @@ export async function resetGroup(context: Context): Promise<number> {
   if (partitions.length === 0) {
     throw new UsageError(`group ${groupId} has no committed offsets: specify topics with --topic${similar}`);
   }
+  const target =
+    typeof given === 'object' && 'shift' in given ? shifted(groupId, previous, given.shift) : given;
   const offsets = await offsetsAt(admin, partitions, target, signal);
   if (isTimeAsOffset(target, offsets.values(), nowMs))
     throw new UsageError(
@@ -97,30 +104,43 @@ export async function resetGroup(context: Context): Promise<number> {
   return reportItems(output, 'partitions', outcomes, done, (key) => byKey.get(key));
 }
 
-function targetOf(text: string, nowMs: number): Target {
+function shifted(groupId: string, previous: ReadonlyMap<string, Position>, shift: number): Target {
+  return (partition) => {
+    const key = partitionKey(partition);
+    const offset = previous.get(key)?.offset ?? null;
+    if (offset !== null) return offset + shift;
+    throw new UsageError(
+      `group ${groupId} has no offset in ${key} to shift: select other partitions with --topic TOPIC:PARTITIONS`,
+    );
+  };
+}
+
+function targetOf(text: string, nowMs: number): Target | { readonly shift: number } {
   if (text === 'earliest' || text === 'start') return 'earliest';
   if (text === 'latest' || text === 'end') return 'latest';
   if (/^\d+$/.test(text)) return Number(text);
+  if (/^[+-]\d+$/.test(text)) return { shift: Number(text) };
   if (text.startsWith('@')) return { timestampMs: parseTime(text.slice(1), '--to', nowMs) };
   throw new UsageError(
-    `--to ${text}: specify earliest, latest, an offset, or a time such as @2026-01-31T12:00:00Z, @1700000000 or @-30m`,
+    `--to ${text}: specify earliest, latest, an offset, +N, -N, or a time such as @2026-01-31T12:00:00Z, @1700000000 or @-30m`,
   );
 }
 
 function warnOfClamping(
   { output }: Context,
   target: Target,
-  offsets: ReadonlyMap<string, { readonly offset: number; readonly end: number }>,
+  offsets: ReadonlyMap<string, TopicPartition & { readonly offset: number; readonly end: number }>,
 ): void {
   if (typeof target === 'string') return;
-  const isOffset = typeof target === 'number';
+  const isOffset = typeof target !== 'object';
+  const wanted = typeof target === 'function' ? target : () => target;
   const keys = [...offsets]
-    .filter(([, { offset, end }]) => (isOffset ? offset !== target : offset === end && end > 0))
+    .filter(([, one]) => (isOffset ? one.offset !== wanted(one) : one.offset === one.end && one.end > 0))
     .map(([key]) => key)
     .join(', ');
   if (isOffset) {
-    if (keys !== '')
-      output.warn(`offset ${target} is outside the log of ${keys}: the nearest offset is used`);
+    const what = typeof target === 'number' ? `offset ${target}` : 'the shifted offset';
+    if (keys !== '') output.warn(`${what} is outside the log of ${keys}: the nearest offset is used`);
     return;
   }
   const time = new Date(target.timestampMs).toISOString();

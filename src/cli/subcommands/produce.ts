@@ -2,8 +2,10 @@ import { parseProducerConfig } from '../../clients/kafka/node-config.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
-import { schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
+import { idHeaderOf, schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
+import { isOutputFull, outputDrained } from '../../env/node/standard-output.ts';
 import { ByteLines } from '../common/byte-lines.ts';
+import { CliError } from '../common/failure.ts';
 import { closeProducer, orAborted } from '../common/sending.ts';
 import { inputUntil } from '../common/tool-env.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
@@ -11,30 +13,35 @@ import { clientEnv, clientProperties, connectionWarnings, printConfigNotes } fro
 import { missingTopics } from './notices.ts';
 import { jsonText } from './output.ts';
 import { valueSubjectOf } from './plain-records.ts';
-import { Progress } from './progress.ts';
+import { checkFiles, eachExported, type ImportFlags, type InputRecord, wholeFile } from './produce-files.ts';
+import { LoggedProgress, Progress } from './progress.ts';
 import type { EncodeFlags } from './record-encoder.ts';
 import { unescaped } from './record-format.ts';
 import { EXIT, failureCode, failureText, type SubcommandContext, UsageError } from './subcommand.ts';
 
-interface ProduceFlags extends EncodeFlags {
+/** The default `max.request.size` for files. It is high, so that the topic's own size limit applies. */
+const MAX_FILE_RECORD_BYTES = 32 * 1024 * 1024;
+const EXPORTED_RECORD = /^\{"topic":"[\w.-]+","partition":\d+,"offset":\d+,"timestamp":/;
+/** Covers {@link EXPORTED_RECORD} with the longest topic name. */
+const EXPORTED_PREFIX_BYTES = 400;
+
+interface ProduceFlags extends EncodeFlags, ImportFlags {
+  readonly import?: boolean;
+  readonly file?: readonly string[];
   readonly header?: readonly string[];
-  readonly partition?: number;
   readonly compression?: string;
   readonly acks?: string;
 }
 
 type Context = SubcommandContext<ProduceFlags>;
-type Line = ProducerRecord<Sendable, Sendable> & {
-  key: string | Buffer | null;
-  value: Buffer | null;
-  headers: { key: string; value: string }[] | undefined;
-};
 
-/** The `produce` subcommand. Sends the given values, or each line of standard input. */
+/** The `produce` subcommand. Sends the given values, files or exports, or each line of standard input. */
 export async function produce(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
   const [topic = '', ...values] = args;
   if (flags.tombstone === true) checkTombstone(context, values);
+  const files = filesOf(context, values);
+  checkFiles(env.disk, files);
   const recordOf = recordMaker(topic, flags);
   const properties = clientProperties(env, flags);
   const encode = flags.encode
@@ -50,40 +57,57 @@ export async function produce(context: Context): Promise<number> {
     ...options,
     ...connectionWarnings(context.output, flags),
   });
-  const progress = new Progress(output, env.clock, 'records');
+  const progress = new (flags.import ? LoggedProgress : Progress)(output, env.clock, 'records');
   const counts = { sent: 0, failed: 0 };
   const reported = new Set<string>();
+  const rejected = new AbortController();
+  const stopped = AbortSignal.any([signal, rejected.signal]);
   const fail = (error: unknown, where = ''): void => {
-    counts.failed++;
+    if (flags.import) rejected.abort();
+    if (counts.failed++ === 0) progress.end();
     const text = failureText(error);
     // In text mode, print each distinct error only once.
     if (output.json || !reported.has(text)) output.error(failureCode(error), where + text);
     reported.add(text);
   };
+  const failingAt = (where: string) => (error: unknown) => fail(error, where);
   let number = 0;
-  const send = async (line: Line): Promise<void> => {
+  const send = async (line: InputRecord, where?: string): Promise<void> => {
     let record: ProducerRecord<Sendable, Sendable> = line;
     number++;
-    if (subject !== undefined && schemaIdOf(line.value) === undefined) {
+    if (
+      number === 1 &&
+      !flags.import &&
+      EXPORTED_RECORD.test(line.value?.toString('utf8', 0, EXPORTED_PREFIX_BYTES) ?? '')
+    )
       output.warn(
-        `${topic} has the schema ${subject}, and its consumers may fail on plain values: add --encode`,
+        'the input looks like the output of consume --json, and is sent as plain values: use --import to copy the records',
+      );
+    if (subject !== undefined && hasPlainValue(line)) {
+      const remedy = flags.import ? "the console's import can encode them" : 'add --encode';
+      output.warn(
+        `${topic} has the schema ${subject}, and its consumers may fail on plain values: ${remedy}`,
       );
       subject = undefined;
     }
     try {
       if (encode !== undefined) record = { ...line, ...encode(line) };
     } catch (error) {
-      fail(error, `record ${number}: `);
+      fail(error, where ?? `record ${number}: `);
       return;
     }
-    producer.send(record).then((metadata) => {
-      counts.sent++;
-      if (missing !== undefined) output.warn(`topic ${topic} did not exist, and was created${missing}`);
-      missing = undefined;
-      if (output.json) output.raw(`${jsonText(metadata)}\n`);
-      else progress.update(counts.sent);
-    }, fail);
+    producer.send(record).then(
+      (metadata) => {
+        counts.sent++;
+        if (missing !== undefined) output.warn(`topic ${topic} did not exist, and was created${missing}`);
+        missing = undefined;
+        if (output.json) output.raw(`${jsonText(metadata)}\n`);
+        else progress.update(counts.sent);
+      },
+      where === undefined ? fail : failingAt(where),
+    );
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
+    if (output.json && isOutputFull()) await outputDrained(signal);
   };
   const sendLine = (line: Buffer): Promise<void> => {
     if (encode === undefined || line.length > 0) return send(recordOf(line));
@@ -91,18 +115,47 @@ export async function produce(context: Context): Promise<number> {
     number++;
     return Promise.resolve();
   };
+  const sendFile = async (path: string): Promise<void> => {
+    if (flags.import) await eachExported(path, { ...flags, topic, headers: headersOf(flags) }, stopped, send);
+    else {
+      const value = await wholeFile(path, options.maxRequestBytes ?? MAX_FILE_RECORD_BYTES, signal);
+      if (!signal.aborted) await send(recordOf(value), `${path}: `);
+    }
+    if (signal.aborted) throw new CliError('interrupted before the end of the input');
+  };
+  let inputError: unknown;
   try {
-    if (flags.tombstone === true) await send({ ...recordOf(Buffer.alloc(0)), value: null });
+    if (files.length > 0) for (const path of files) await sendFile(path);
+    else if (flags.tombstone === true) await send({ ...recordOf(Buffer.alloc(0)), value: null });
     else if (values.length > 0) for (const value of values) await send(recordOf(Buffer.from(value)));
     else await eachLine(signal, sendLine);
+  } catch (error) {
+    if (files.length === 0) throw error;
+    inputError = error;
   } finally {
     await closeProducer(producer, signal);
     progress.end();
   }
-  output.remark(
-    `sent ${counts.sent} records to ${topic}${counts.failed > 0 ? `, ${counts.failed} failed` : ''}`,
-  );
-  return counts.failed > 0 ? EXIT.failed : EXIT.ok;
+  const summary = `sent ${counts.sent} records to ${topic}${counts.failed > 0 ? `, ${counts.failed} failed` : ''}`;
+  if (inputError !== undefined)
+    output.error(failureCode(inputError), `${failureText(inputError)} (${summary})`);
+  else if (rejected.signal.aborted) throw new CliError(`the import has stopped (${summary})`);
+  else output.remark(summary);
+  return counts.failed > 0 || inputError !== undefined ? EXIT.failed : EXIT.ok;
+}
+
+/** Returns the paths that `--import` or `--file` reads. */
+function filesOf({ flags }: Context, values: readonly string[]): readonly string[] {
+  if (flags.import) return values.length > 0 ? values : ['-'];
+  if (flags.file !== undefined && values.length > 0)
+    throw new UsageError('--file is the value: omit the other values, or repeat --file for each file');
+  return flags.file ?? [];
+}
+
+function hasPlainValue({ value, headers = [] }: InputRecord): boolean {
+  if (value === null || schemaIdOf(value) !== undefined) return false;
+  const binary = headers.flatMap(({ key, value }) => (Buffer.isBuffer(value) ? { key, value } : []));
+  return idHeaderOf(binary, 'value') === undefined;
 }
 
 function checkTombstone({ output, flags }: Context, values: readonly string[]): void {
@@ -118,6 +171,10 @@ function checkTombstone({ output, flags }: Context, values: readonly string[]): 
 }
 
 function producerOptions({ output, flags }: Context, properties: Map<string, string>) {
+  if ((flags.import || flags.file !== undefined) && !properties.has('max.request.size'))
+    properties.set('max.request.size', String(MAX_FILE_RECORD_BYTES));
+  // A record that fit the source's size limit when compressed must also fit here.
+  if (flags.import && !properties.has('compression.type')) properties.set('compression.type', 'lz4');
   if (flags.compression !== undefined) properties.set('compression.type', flags.compression);
   if (flags.acks !== undefined) properties.set('acks', flags.acks);
   if (flags.timeout !== undefined) properties.set('max.block.ms', String(flags.timeout));
@@ -126,15 +183,18 @@ function producerOptions({ output, flags }: Context, properties: Map<string, str
   return options;
 }
 
-function recordMaker(topic: string, flags: ProduceFlags): (line: Buffer) => Line {
-  const headers = (flags.header ?? []).map((text) => {
+function headersOf(flags: ProduceFlags): InputRecord['headers'] {
+  return flags.header?.map((text) => {
     const at = text.indexOf('=');
     if (at <= 0) throw new UsageError(`--header ${text}: write it as name=value`);
     return { key: text.slice(0, at), value: text.slice(at + 1) };
   });
+}
+
+function recordMaker(topic: string, flags: ProduceFlags): (line: Buffer) => InputRecord {
   const delimiter = flags.keyDelimiter === undefined ? undefined : Buffer.from(unescaped(flags.keyDelimiter));
   const { partition } = flags;
-  const given = headers.length === 0 ? undefined : headers;
+  const given = headersOf(flags);
   // Use plain object literals, because spreads are slow for millions of records.
   return (line) => {
     const at = delimiter === undefined ? -1 : line.indexOf(delimiter);

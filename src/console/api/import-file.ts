@@ -1,256 +1,161 @@
-import { isRecordFormat } from '../../formats/common/record-formats.ts';
-/** Reads an exported file, also after an editor or a spreadsheet has saved it. Runs in the page. */
+/**
+ * Reads an export, also after an editor or a spreadsheet has saved it. Runs in the console's page and in
+ * `streamkeeper produce --import`.
+ */
 
-import { parseJson } from '../../base/json.ts';
-import { endOfJson, membersOf } from '../../base/json-members.ts';
+import { endOfJson } from '../../base/json-members.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isErrorOf } from '../../base/realm.ts';
-import { shortened } from '../../base/text.ts';
-import { csvRows, unguarded } from './csv.ts';
-import type { NewRecord } from './records.ts';
+import { csvRecords, jsonRecord, type ParsedRecord } from './import-record.ts';
 
+/** Limits what is held in memory: a file in the page, and otherwise a CSV file or one JSON record. */
 export const MAX_FILE_BYTES = 128 * 1024 * 1024;
 const MAX_RECORDS = 1_000_000;
 /** A request has at most 16 MiB. */
 const MAX_RECORD_CHARS = 12 * 1024 * 1024;
-/** A CSV file may have titles or comments before its header. */
-const MAX_TITLE_LINES = 20;
+const CHUNK_BYTES = 64 * 1024;
+const LINE_FEED = 0x0a;
 
-/** `decoded` is JSON that a schema must encode again. */
-export type FileContent = {
-  readonly form: 'text' | 'base64' | 'decoded';
-  readonly text: string;
-  /** The Protobuf message of a decoded text. Default: the schema's first. */
-  readonly message?: string;
-  /** The decoded form of bytes, for the preview. */
-  readonly shown?: string;
-} | null;
-
-export interface FileRecord {
+export interface NumberedRecord extends ParsedRecord {
   readonly line: number;
-  /** Undefined if the file has none, or none in an unambiguous form. */
-  readonly partition: number | undefined;
-  readonly timestamp: number | undefined;
-  readonly key: FileContent;
-  readonly value: FileContent;
-  readonly headers: NewRecord['headers'];
+}
+
+export interface FileRecord extends NumberedRecord {
   /** The number of characters in the file. */
   readonly size: number;
 }
 
-type Parsed = Omit<FileRecord, 'line' | 'size'>;
-/** Receives the index at which the next record starts, so that errors can name its line. */
-type Seek = (at: number) => void;
-
-/** Throws a `MalformedError` that names the line and the remedy. */
+/** Reads a whole file within the console's limits. Throws a `MalformedError` that names the line and the remedy. */
 export function* recordsInFile(bytes: Uint8Array): Generator<FileRecord> {
-  const text = textOf(bytes);
-  let [line, position, count] = [1, 0, 0];
-  const seek: Seek = (to) => {
-    for (; position < to; position++)
-      if (text[position] === '\n' || (text[position] === '\r' && text[position + 1] !== '\n')) line++;
-  };
-  try {
-    for (const record of (/^\s*[[{]/.test(text) ? jsonRecords : csvRecords)(text, seek)) {
-      const { key, value, headers } = record;
+  const reader = new ExportReader();
+  let count = 0;
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    const end = at + CHUNK_BYTES;
+    for (const record of reader.read(bytes.subarray(at, end), end >= bytes.length)) {
+      const { line, key, value, headers } = record;
       const size = JSON.stringify([key, value, headers]).length;
       if (size > MAX_RECORD_CHARS)
-        throw new MalformedError('the record is larger than 12 MiB: use streamkeeper produce');
+        throw new MalformedError(
+          `line ${line}: the record is larger than 12 MiB: use streamkeeper produce --import`,
+        );
       if (++count > MAX_RECORDS)
-        throw new MalformedError('the file has more than 1,000,000 records: split it');
-      yield { line, size, ...record };
+        throw new MalformedError(
+          `line ${line}: the file has more than 1,000,000 records: split it, or use streamkeeper produce --import`,
+        );
+      yield { size, ...record };
     }
-  } catch (error) {
-    if (!(error instanceof MalformedError || isErrorOf(error, SyntaxError))) throw error;
-    throw new MalformedError(`line ${line}: ${error.message}`);
   }
   if (count === 0) throw new MalformedError('the file has no records');
 }
 
-function textOf(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const isBigEndian = (first === 0xfe && second === 0xff) || first === 0;
-  const isLittleEndian = (first === 0xff && second === 0xfe) || second === 0;
-  const encoding = isBigEndian ? 'utf-16be' : isLittleEndian ? 'utf-16le' : 'utf-8';
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/^\ufeff/, '');
-  } catch {
-    throw new MalformedError(
-      'the file is not UTF-8 or UTF-16 text: extract it if it is compressed, or save it as UTF-8 (in Excel, "CSV UTF-8")',
-    );
-  }
-}
+/** Reads an export in chunks. JSON records are returned as they arrive, and CSV rows after the last chunk. */
+export class ExportReader {
+  private decoder: InstanceType<typeof TextDecoder> | undefined;
+  /** A first chunk that was too short to identify the encoding. */
+  private head: number[] = [];
+  private format: 'json' | 'csv' | undefined;
+  private text = '';
+  /** The index in `text` of the current record, which starts in `line`. */
+  private position = 0;
+  private line = 1;
+  private isAfterCarriageReturn = false;
+  private openArrays = 0;
+  /** The length of the incomplete JSON record when it was last scanned. */
+  private scanned = 0;
 
-/** Accepts objects one after another, on any number of lines, or in an array. */
-function* jsonRecords(text: string, seek: Seek): Generator<Parsed> {
-  const token = /[^\s,]/g;
-  let depth = 0;
-  for (let found = token.exec(text); found !== null; found = token.exec(text)) {
-    seek(found.index);
-    if (found[0] === '[' || found[0] === ']') {
-      depth += found[0] === '[' ? 1 : -1;
-      continue;
+  /** Yields the records before any bad input, and then throws a `MalformedError` with its line and the remedy. */
+  *read(chunk: Uint8Array, isLast = false): Generator<NumberedRecord> {
+    try {
+      for (const record of this.parse(chunk, isLast)) yield { line: this.line, ...record };
+    } catch (error) {
+      if (!(error instanceof MalformedError || isErrorOf(error, SyntaxError))) throw error;
+      throw new MalformedError(`line ${this.line}: ${error.message}`);
     }
-    if (found[0] !== '{') throw new MalformedError('a record must be a JSON object with "key" and "value"');
-    token.lastIndex = Math.max(0, endOfJson(text, found.index));
-    if (token.lastIndex === 0)
-      throw new MalformedError('the record is not closed: the file may be truncated');
-    yield jsonRecord(text.slice(found.index, token.lastIndex));
   }
-  if (depth !== 0) throw new MalformedError('the array is not closed: the file may be truncated');
-}
 
-function objectOf(json: string): ReadonlyMap<string, string> {
-  return new Map(Array.from(membersOf(json), ({ name, text }) => [JSON.parse(name) as string, text]));
-}
-
-function jsonRecord(json: string): Parsed {
-  parseJson(json);
-  const members = objectOf(json);
-  if (!['value', 'valueBase64', 'valueDecoded'].some((name) => members.has(name)))
-    throw new MalformedError(
-      'the record has no "value": write it as {"key": ..., "value": ...}, with null for a tombstone',
-    );
-  const part = (name: string): FileContent => {
-    if (isRecordFormat(members.get(`${name}Format`)?.replaceAll('"', '') ?? ''))
-      throw new MalformedError(`the ${name} is not as it was stored: consume without --${name}-format`);
-    const decoded = members.get(`${name}Decoded`);
-    const hasBytes = members.has(name) || members.has(`${name}Base64`);
-    if (!hasBytes && decoded !== undefined) return { form: 'decoded', text: decoded };
-    const content = jsonContent(members, name);
-    return content && decoded !== undefined ? { shown: decoded, ...content } : content;
-  };
-  const plain = (name: string) => members.get(name)?.replaceAll('"', '');
-  return {
-    partition: wholeOf(plain('partition')),
-    timestamp: timestampOf(plain('timestamp')),
-    key: part('key'),
-    value: part('value'),
-    headers: headersOf(members.get('headers') ?? 'null'),
-  };
-}
-
-function jsonContent(
-  members: ReadonlyMap<string, string>,
-  name: string,
-): { form: 'text' | 'base64'; text: string } | null {
-  const base64 = members.get(`${name}Base64`);
-  if (base64 !== undefined && base64 !== 'null') return base64Content(String(JSON.parse(base64)));
-  return textContent(members.get(name) ?? 'null');
-}
-
-/** JSON other than a string stands for its own text, with every digit. */
-function textContent(json: string): { form: 'text'; text: string } | null {
-  if (json === 'null') return null;
-  if (json[0] === '"') return { form: 'text', text: JSON.parse(json) as string };
-  return { form: 'text', text: json.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1') };
-}
-
-function base64Content(text: string): { form: 'base64'; text: string } {
-  try {
-    return { form: 'base64', text: btoa(atob(text)) };
-  } catch {
-    throw new MalformedError(`${shortened(text, 40)} is not valid Base64`);
-  }
-}
-
-function headersOf(json: string): Parsed['headers'] {
-  if (json === 'null') return [];
-  const invalid = () =>
-    new MalformedError('headers must be a list of {"key": ..., "value": ...}, or an object');
-  if (!'[{'.includes(json[0] ?? '')) throw invalid();
-  return Array.from(membersOf(json), ({ name, text }) => {
-    if (name !== '') return { key: JSON.parse(name) as string, value: textContent(text) };
-    const members = text[0] === '{' ? objectOf(text) : undefined;
-    const key: unknown = JSON.parse(members?.get('key') ?? 'null');
-    if (members === undefined || typeof key !== 'string') throw invalid();
-    return { key, value: jsonContent(members, 'value') };
-  });
-}
-
-function wholeOf(text = ''): number | undefined {
-  return /^\s*\d{1,15}(?:\.0+)?\s*$/.test(text) ? Number(text) : undefined;
-}
-
-/** Accepts milliseconds, or ISO 8601 with a time zone. Small numbers may be seconds or a spreadsheet's days. */
-function timestampOf(text = ''): number | undefined {
-  const isIso = /^\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z|[+-]\d\d:?\d\d)$/.test(text.trim());
-  const ms = isIso ? Date.parse(text.trim()) : (wholeOf(text) ?? -1);
-  return ms >= (isIso ? 0 : 1e11) ? ms : undefined;
-}
-
-const nameOf = (title: string): string =>
-  title.trim().replace(/^"|"$/g, '').trim().toLowerCase().replace(/[ -]/g, '_');
-
-function csvHeaderOf(text: string): { start: number; separator: string } {
-  let lines = 0;
-  for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g)) {
-    if (++lines > MAX_TITLE_LINES) break;
-    const splits = [...',;\t|'].map((separator) => ({
-      separator,
-      names: line.slice(0, 10_000).split(separator).map(nameOf),
-    }));
-    const found = splits.find(({ names }) => names.includes('value'));
-    if (found === undefined) continue;
-    const { separator } = found;
-    const isPadded = line
-      .trimEnd()
-      .split(separator)
-      .slice(1)
-      .every((name) => name.startsWith(' '));
-    return { start, separator: isPadded ? `${separator} ` : separator };
-  }
-  throw new MalformedError(
-    'the file is neither JSON records nor CSV with a column named "value": choose a file from Export',
-  );
-}
-
-function* csvRecords(text: string, seek: Seek): Generator<Parsed> {
-  const { start, separator } = csvHeaderOf(text);
-  let names: string[] | undefined;
-  seek(start);
-  for (const { end, cells } of csvRows(text, start, separator)) {
-    const header = names;
-    names ??= cells.map(nameOf);
-    const isHeader = cells.every((cell, at) => nameOf(cell.slice(0, 1000)) === names?.[at]);
-    if (header !== undefined && !isHeader && cells.some((cell) => cell.trim() !== '')) {
-      if (cells.length <= header.findLastIndex(Boolean) || cells.slice(header.length).some(Boolean))
-        throw new MalformedError(
-          `the row has ${cells.length} cells and the header has ${header.length}: quote cells that contain the separator, and remove notes`,
-        );
-      yield csvRecord((name) => cells[header.indexOf(name)]);
-    }
-    seek(end);
-  }
-}
-
-function csvRecord(cell: (name: string) => string | undefined): Parsed {
-  const part = (name: string): FileContent => {
-    const text = unguarded(cell(name) ?? '');
-    const encoding =
-      cell(`${name}_encoding`)?.trim().toLowerCase() ?? (name === 'key' && text === '' ? 'null' : 'text');
-    if (/^\d(?:[.,]\d+)?E\+\d\d$/.test(text))
+  private *parse(chunk: Uint8Array, isLast: boolean): Generator<ParsedRecord> {
+    const { text, isValid } = this.decode(chunk, isLast);
+    this.text += text;
+    if (this.format === undefined && /\S/.test(text)) this.format = /^\s*[[{]/.test(text) ? 'json' : 'csv';
+    // Scanning a large record again after each of its chunks would take quadratic time.
+    const shouldScan =
+      this.text.length >= Math.min(2 * this.scanned, MAX_FILE_BYTES) || text.trimEnd().endsWith('}');
+    if (this.format === 'json' && (shouldScan || isLast || !isValid))
+      yield* this.jsonRecords(isLast && isValid);
+    if (!isValid) {
+      this.seek(this.text.length);
       throw new MalformedError(
-        `a spreadsheet has rounded the ${name} to ${text}: import the original export`,
+        'the file is not UTF-8 or UTF-16 text: extract it if it is compressed, or save it as UTF-8 (in Excel, "CSV UTF-8")',
       );
-    if (encoding === 'text' || (text !== '' && ['', 'null'].includes(encoding)))
-      return { form: 'text', text };
-    if (encoding === 'null') return null;
-    if (encoding === 'base64') return base64Content(text);
-    const message = /^\s*protobuf:([\w.]+)\s*$/i.exec(cell(`${name}_encoding`) ?? '')?.[1];
-    if (message !== undefined) return { form: 'decoded', text, message };
-    if (['avro', 'protobuf', 'json'].includes(encoding)) return { form: 'decoded', text };
-    throw new MalformedError(
-      `${name}_encoding is "${shortened(encoding, 40)}": use text, base64, null, avro, protobuf or json`,
-    );
-  };
-  const headers = unguarded(cell('headers') ?? '').trim() || 'null';
-  parseJson(headers);
-  return {
-    partition: wholeOf(cell('partition')),
-    timestamp: timestampOf(cell('timestamp')),
-    key: part('key'),
-    value: part('value'),
-    headers: headersOf(headers),
-  };
+    }
+    if (this.text.length > MAX_FILE_BYTES)
+      throw new MalformedError(
+        this.format === 'json'
+          ? 'the record is larger than 128 MiB: check that each record is closed'
+          : 'the file is not JSON, and is larger than 128 MiB: export it as NDJSON',
+      );
+    if (this.format === 'csv' && isLast) yield* csvRecords(this.text, (to) => this.seek(to));
+  }
+
+  /** Decodes line by line, so that the text before a line with invalid bytes is still returned. */
+  private decode(chunk: Uint8Array, isLast: boolean): { text: string; isValid: boolean } {
+    const bytes = this.head.length === 0 ? chunk : Uint8Array.from([...this.head.splice(0), ...chunk]);
+    let text = '';
+    if (this.decoder === undefined && bytes.length < 2 && !isLast) {
+      this.head = [...bytes];
+      return { text, isValid: true };
+    }
+    this.decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
+    try {
+      for (let start = 0; start < bytes.length; ) {
+        const end = bytes.indexOf(LINE_FEED, start) + 1 || bytes.length;
+        text += this.decoder.decode(bytes.subarray(start, end), { stream: true });
+        start = end;
+      }
+      return { text: isLast ? text + this.decoder.decode() : text, isValid: true };
+    } catch {
+      return { text, isValid: false };
+    }
+  }
+
+  /** Accepts objects one after another, on any number of lines, or in an array. Keeps an incomplete one in `text`. */
+  private *jsonRecords(isLast: boolean): Generator<ParsedRecord> {
+    const { text } = this;
+    const token = /[^\s,]/g;
+    let found = token.exec(text);
+    for (; found !== null; found = token.exec(text)) {
+      this.seek(found.index);
+      if (found[0] === '[' || found[0] === ']') {
+        this.openArrays += found[0] === '[' ? 1 : -1;
+        continue;
+      }
+      if (found[0] !== '{') throw new MalformedError('a record must be a JSON object with "key" and "value"');
+      const end = endOfJson(text, found.index);
+      if (end < 0) break;
+      token.lastIndex = end;
+      yield jsonRecord(text.slice(found.index, end));
+    }
+    if (found === null) this.seek(text.length);
+    this.text = text.slice(this.position);
+    this.position = 0;
+    this.scanned = this.text.length;
+    // No JSON value contains the boundary between two lines of NDJSON, so more input would not close the record.
+    if (found !== null && (isLast || /\}[\r\n]+\{/.test(this.text)))
+      throw new MalformedError('the record is not closed: the file may be truncated');
+    if (isLast && this.openArrays !== 0)
+      throw new MalformedError('the array is not closed: the file may be truncated');
+  }
+
+  private seek(to: number): void {
+    for (; this.position < to; this.position++) {
+      const char = this.text[this.position];
+      if (char === '\r' || (char === '\n' && !this.isAfterCarriageReturn)) this.line++;
+      this.isAfterCarriageReturn = char === '\r';
+    }
+  }
+}
+
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xfe && second === 0xff) || first === 0) return 'utf-16be';
+  return (first === 0xff && second === 0xfe) || second === 0 ? 'utf-16le' : 'utf-8';
 }

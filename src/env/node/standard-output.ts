@@ -44,6 +44,27 @@ export function printed(text: string): Promise<void> {
   return new Promise((resolve) => process.stdout.write(text, () => resolve()));
 }
 
+/** Whether the reader of standard output is behind, so that further output would accumulate in memory. */
+export function isOutputFull(): boolean {
+  return process.stdout.writableNeedDrain && process.stdout.writableLength > 0 && !closed.signal.aborted;
+}
+
+/** Resolves when the reader has caught up or closed standard output, on an abort, or after `timeoutMs`. */
+export async function outputDrained(signal: AbortSignal, timeoutMs?: number): Promise<void> {
+  if (!isOutputFull() || signal.aborted) return;
+  await new Promise<void>((resolve) => {
+    const done = (): void => {
+      clearTimeout(timer);
+      process.stdout.off('drain', done).off('error', done);
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = timeoutMs === undefined ? undefined : setTimeout(done, timeoutMs);
+    process.stdout.on('drain', done).on('error', done);
+    signal.addEventListener('abort', done);
+  });
+}
+
 function watch(): void {
   const stat = fstatSync(STANDARD_OUTPUT);
   const library = stat.isFIFO() || stat.isSocket() ? cLibrary.get() : undefined;

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import type { StoredRecord } from '../../../src/clients/kafka/consumer/record-json.ts';
-import { recordsInFile } from '../../../src/console/api/import-file.ts';
+import { ExportReader, recordsInFile } from '../../../src/console/api/import-file.ts';
 import { FORMATS } from '../../../src/console/server/areas/records/export.ts';
+import { storedRecords } from '../../support/kafka/stored-records.ts';
 
 const stored = (key: Buffer | null, value: Buffer | null, headers: StoredRecord['headers'] = []) =>
   ({
@@ -81,4 +83,62 @@ test('a file that cannot be read is refused with its line and the remedy', () =>
     [Buffer.from('key,value\na,Zürich', 'latin1'), /save it as UTF-8/],
   ] as const)
     assert.throws(() => read(file), { message });
+});
+
+test('an export gives the same records and lines in any chunks, encoding and line ending', () => {
+  const property = fc.property(
+    fc.array(storedRecords, { maxLength: 5 }),
+    fc.constantFrom('', '\ufeff'),
+    fc.constantFrom('\n', '\r\n', '\r'),
+    fc.integer({ min: 1, max: 3 }),
+    fc.constantFrom('utf8' as const, 'utf16le' as const),
+    fc.integer({ min: 1, max: 400 }),
+    (records, mark, ending, spacing, encoding, chunkBytes) => {
+      const lines = records.map((one) =>
+        FORMATS.ndjson.line(
+          { topic: 't', offset: 0, timestampType: 'CreateTime', ...one },
+          undefined,
+          undefined,
+        ),
+      );
+      const file = Buffer.from(mark + lines.join('').replaceAll('\n', ending.repeat(spacing)), encoding);
+      const reader = new ExportReader();
+      const found = [];
+      for (let at = 0; at < file.length; at += chunkBytes)
+        found.push(...reader.read(file.subarray(at, at + chunkBytes)));
+      found.push(...reader.read(Buffer.alloc(0), true));
+      assert.deepEqual(
+        found.map((one) => [
+          one.line,
+          one.partition,
+          `${one.exactTimestamp ?? one.timestamp}`,
+          bytesOf(one.key),
+          bytesOf(one.value),
+          one.headers.map(({ key, value }) => ({ key, value: bytesOf(value) })),
+        ]),
+        records.map((one, at) => [
+          1 + at * spacing,
+          one.partition,
+          `${one.exactTimestamp ?? one.timestamp}`,
+          one.key,
+          one.value,
+          one.headers,
+        ]),
+      );
+    },
+  );
+  fc.assert(property, { seed: 1, numRuns: 200 });
+});
+
+test('a bad line is reported before the input ends, and after the records in front of it', () => {
+  for (const [line, message] of [
+    ['{"value":"cut', /^line 2: .*not closed/],
+    ['{"value":"Zürich"}', /^line 2: .*save it as UTF-8/],
+    ['{"error":{"message":"there is no topic t"}}', /^line 2: the export has failed: .*no topic t/],
+  ] as const) {
+    const good = '{"value":"a"}\n';
+    const records = new ExportReader().read(Buffer.from(`${good}${line}\n${good}${good}`, 'latin1'));
+    assert.equal(records.next().value.line, 1);
+    assert.throws(() => records.next(), { message });
+  }
 });

@@ -14,7 +14,7 @@ import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { topicInfo } from '../cluster/metadata-after.ts';
 import type { CallOptions } from '../common/call-options.ts';
-import { throwIfError } from '../common/kafka-error.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import {
   type AdminCall,
   byTopic,
@@ -255,8 +255,20 @@ export function deleteRecords(
         timeoutMs: call.brokerTimeoutMs,
       },
     );
-    return partitionOutcomes(topics, ({ lowWatermark }, partition) => ({ ...partition, lowWatermark }));
+    const outcomes = partitionOutcomes(topics, ({ lowWatermark }, partition) => ({
+      ...partition,
+      lowWatermark,
+    }));
+    return new Map(Array.from(outcomes, ([key, outcome]) => [key, withCompactionRemedy(outcome)]));
   });
+}
+
+/** A DeleteRecords response has no error message. */
+function withCompactionRemedy(outcome: DeletedRecords | KafkaError): DeletedRecords | KafkaError {
+  if (!(outcome instanceof BrokerError) || outcome.code !== 'POLICY_VIOLATION') return outcome;
+  const reason =
+    'records cannot be deleted from a topic that is only compacted: set its cleanup.policy to compact,delete first, which also applies retention.ms and retention.bytes';
+  return new BrokerError(outcome.errorCode, outcome.subject, outcome.brokerMessage, reason);
 }
 
 /** @internal */

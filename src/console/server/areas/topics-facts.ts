@@ -25,7 +25,7 @@ export async function describeTopic(admin: Admin, name: string, signal: AbortSig
   return topic;
 }
 
-export function cleanupPolicyOf(entries: readonly ConfigEntry[]): string | null {
+function cleanupPolicyOf(entries: readonly ConfigEntry[]): string | null {
   return entries.find(({ name }) => name === 'cleanup.policy')?.value ?? null;
 }
 

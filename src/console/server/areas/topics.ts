@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { pause } from '../../../base/pause.ts';
 import { reasonToKeep, servicesOf } from '../../../clients/kafka/admin/service-topics.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
@@ -11,14 +12,7 @@ import type { PARTITION_ORDERS, PartitionRow, TopicRow, topicCalls } from '../..
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
-import {
-  cleanupPolicyOf,
-  describeTopic,
-  FIGURES_WITHIN_MS,
-  factsOf,
-  replicasOf,
-  unlessFailed,
-} from './topics-facts.ts';
+import { describeTopic, FIGURES_WITHIN_MS, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
 
 /** Sort orders that need only metadata, so offsets and sizes are fetched for one page only. */
 const BY_METADATA: SortKeys<'name' | 'partitions' | 'replicas', TopicDescription> = {
@@ -163,11 +157,7 @@ export function topicHandlers(deps: AreaDependencies): Handlers<typeof topicCall
         await clusters.admin().deleteRecords(all, { signal });
       } catch (error) {
         if (!isKafkaError(error, 'POLICY_VIOLATION')) throw error;
-        const policy = cleanupPolicyOf(await entriesOf(name, signal));
-        throw new ConsoleError(
-          'COMPACTED',
-          `records cannot be deleted from a topic whose cleanup.policy is "${policy}": set it to compact,delete first`,
-        );
+        throw new ConsoleError('COMPACTED', errorMessage(error));
       }
       return null;
     },

@@ -1,10 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import {
-  type FileContent,
-  type FileRecord,
-  MAX_FILE_BYTES,
-  recordsInFile,
-} from '../../../api/import-file.ts';
+import { type FileRecord, MAX_FILE_BYTES, recordsInFile } from '../../../api/import-file.ts';
+import type { FileContent } from '../../../api/import-record.ts';
 import type { Content, SchemaChoice } from '../../../api/records.ts';
 import { call, failureOf } from '../../common/calls.ts';
 import { useAction, useRead } from '../../common/hooks.ts';

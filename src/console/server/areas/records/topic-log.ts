@@ -92,12 +92,18 @@ export class TopicLog {
   partitions: readonly number[] = [];
   leaderless: readonly number[] = [];
 
-  constructor(env: Env, options: ClusterOptions, selection: Omit<Selection, 'filter'>, signal: AbortSignal) {
+  constructor(
+    env: Env,
+    options: ClusterOptions,
+    selection: Omit<Selection, 'filter'>,
+    signal: AbortSignal,
+    connectTimeoutMs = CONNECT_MS,
+  ) {
     this.env = env;
     this.topic = selection.topic;
     this.signal = signal;
     this.selection = selection;
-    this.cluster = new Cluster(env, { ...options, connectTimeoutMs: CONNECT_MS });
+    this.cluster = new Cluster(env, { ...options, connectTimeoutMs });
   }
 
   close(): void {

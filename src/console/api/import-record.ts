@@ -1,0 +1,204 @@
+/** Parses the JSON objects and CSV rows of an export. */
+
+import { parseJson } from '../../base/json.ts';
+import { membersOf } from '../../base/json-members.ts';
+import { MalformedError } from '../../base/malformed-error.ts';
+import { shortened } from '../../base/text.ts';
+import { isRecordFormat } from '../../formats/common/record-formats.ts';
+import { csvRows, unguarded } from './csv.ts';
+
+/** A CSV file may have titles or comments before its header. */
+const MAX_TITLE_LINES = 20;
+const SCHEMA_MEMBERS = ['keySchemaId', 'keySchemaGuid', 'valueSchemaId', 'valueSchemaGuid'];
+
+/** `decoded` is JSON that a schema must encode again. */
+export type FileContent = {
+  readonly form: 'text' | 'base64' | 'decoded';
+  readonly text: string;
+  /** The Protobuf message of a decoded text. Default: the schema's first. */
+  readonly message?: string;
+  /** The decoded form of bytes, for the preview. */
+  readonly shown?: string;
+} | null;
+
+type StoredContent = { readonly form: 'text' | 'base64'; readonly text: string } | null;
+
+export interface ParsedRecord {
+  /** Undefined if the file has none, or none in an unambiguous form. */
+  readonly partition: number | undefined;
+  readonly timestamp: number | undefined;
+  /** An exported timestamp that has too many digits for `timestamp`. */
+  readonly exactTimestamp?: bigint | undefined;
+  /** Whether `consume --decode` has replaced the bytes of the key or the value with JSON. */
+  readonly isDecoded?: boolean;
+  readonly key: FileContent;
+  readonly value: FileContent;
+  readonly headers: { key: string; value: StoredContent }[];
+}
+
+/** Receives the index at which the next record starts, so that errors can name its line. */
+type Seek = (at: number) => void;
+
+function objectOf(json: string): ReadonlyMap<string, string> {
+  const members = new Map<string, string>();
+  for (const { name, text } of membersOf(json))
+    members.set(name.includes('\\') ? (JSON.parse(name) as string) : name.slice(1, -1), text);
+  return members;
+}
+
+export function jsonRecord(json: string): ParsedRecord {
+  parseJson(json);
+  const members = objectOf(json);
+  // `consume --json` prints its errors among the records.
+  if (members.size === 1 && members.has('error'))
+    throw new MalformedError(`the export has failed: ${shortened(members.get('error') ?? '', 500)}`);
+  if (!['value', 'valueBase64', 'valueDecoded'].some((name) => members.has(name)))
+    throw new MalformedError(
+      'the record has no "value": write it as {"key": ..., "value": ...}, with null for a tombstone',
+    );
+  const part = (name: string): FileContent => {
+    if (isRecordFormat(members.get(`${name}Format`)?.replaceAll('"', '') ?? ''))
+      throw new MalformedError(`the ${name} is not as it was stored: consume without --${name}-format`);
+    const decoded = members.get(`${name}Decoded`);
+    const hasBytes = members.has(name) || members.has(`${name}Base64`);
+    if (!hasBytes && decoded !== undefined) return { form: 'decoded', text: decoded };
+    const content = jsonContent(members, name);
+    return content && decoded !== undefined ? { shown: decoded, ...content } : content;
+  };
+  const plain = (name: string) => members.get(name)?.replaceAll('"', '');
+  const time = plain('exactTimestamp') ?? plain('timestamp') ?? '';
+  // Only an export has `timestampType`. Its numbers are the stored ones, however small or large.
+  const isStored = members.has('timestampType') && /^\d{1,19}$/.test(time);
+  const timestamp = isStored ? wholeOf(time) : timestampOf(time);
+  return {
+    partition: wholeOf(plain('partition')),
+    timestamp,
+    exactTimestamp: isStored && timestamp === undefined ? BigInt(time) : undefined,
+    isDecoded: SCHEMA_MEMBERS.some((name) => members.has(name)),
+    key: part('key'),
+    value: part('value'),
+    headers: headersOf(members.get('headers') ?? 'null'),
+  };
+}
+
+function jsonContent(members: ReadonlyMap<string, string>, name: string): StoredContent {
+  const base64 = members.get(`${name}Base64`);
+  if (base64 !== undefined && base64 !== 'null') return base64Content(String(JSON.parse(base64)));
+  return textContent(members.get(name) ?? 'null');
+}
+
+/** JSON other than a string stands for its own text, with every digit. */
+function textContent(json: string): { form: 'text'; text: string } | null {
+  if (json === 'null') return null;
+  if (json[0] === '"') return { form: 'text', text: JSON.parse(json) as string };
+  return { form: 'text', text: json.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g, '$1') };
+}
+
+function base64Content(text: string): { form: 'base64'; text: string } {
+  try {
+    return { form: 'base64', text: btoa(atob(text)) };
+  } catch {
+    throw new MalformedError(`${shortened(text, 40)} is not valid Base64`);
+  }
+}
+
+function headersOf(json: string): ParsedRecord['headers'] {
+  if (json === 'null') return [];
+  const invalid = () =>
+    new MalformedError('headers must be a list of {"key": ..., "value": ...}, or an object');
+  if (!'[{'.includes(json[0] ?? '')) throw invalid();
+  return Array.from(membersOf(json), ({ name, text }) => {
+    if (name !== '') return { key: JSON.parse(name) as string, value: textContent(text) };
+    const members = text[0] === '{' ? objectOf(text) : undefined;
+    const key: unknown = JSON.parse(members?.get('key') ?? 'null');
+    if (members === undefined || typeof key !== 'string') throw invalid();
+    return { key, value: jsonContent(members, 'value') };
+  });
+}
+
+function wholeOf(text = ''): number | undefined {
+  return /^\s*\d{1,15}(?:\.0+)?\s*$/.test(text) ? Number(text) : undefined;
+}
+
+/** Accepts milliseconds, or ISO 8601 with a time zone. Small numbers may be seconds or a spreadsheet's days. */
+function timestampOf(text = ''): number | undefined {
+  const isIso = /^\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z|[+-]\d\d:?\d\d)$/.test(text.trim());
+  const ms = isIso ? Date.parse(text.trim()) : (wholeOf(text) ?? -1);
+  return ms >= (isIso ? 0 : 1e11) ? ms : undefined;
+}
+
+const nameOf = (title: string): string =>
+  title.trim().replace(/^"|"$/g, '').trim().toLowerCase().replace(/[ -]/g, '_');
+
+function csvHeaderOf(text: string): { start: number; separator: string } {
+  let lines = 0;
+  for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g)) {
+    if (++lines > MAX_TITLE_LINES) break;
+    const splits = [...',;\t|'].map((separator) => ({
+      separator,
+      names: line.slice(0, 10_000).split(separator).map(nameOf),
+    }));
+    const found = splits.find(({ names }) => names.includes('value'));
+    if (found === undefined) continue;
+    const { separator } = found;
+    const isPadded = line
+      .trimEnd()
+      .split(separator)
+      .slice(1)
+      .every((name) => name.startsWith(' '));
+    return { start, separator: isPadded ? `${separator} ` : separator };
+  }
+  throw new MalformedError(
+    'the file is neither JSON records nor CSV with a column named "value": choose a file from Export',
+  );
+}
+
+export function* csvRecords(text: string, seek: Seek): Generator<ParsedRecord> {
+  const { start, separator } = csvHeaderOf(text);
+  let names: string[] | undefined;
+  seek(start);
+  for (const { end, cells } of csvRows(text, start, separator)) {
+    const header = names;
+    names ??= cells.map(nameOf);
+    const isHeader = cells.every((cell, at) => nameOf(cell.slice(0, 1000)) === names?.[at]);
+    if (header !== undefined && !isHeader && cells.some((cell) => cell.trim() !== '')) {
+      if (cells.length <= header.findLastIndex(Boolean) || cells.slice(header.length).some(Boolean))
+        throw new MalformedError(
+          `the row has ${cells.length} cells and the header has ${header.length}: quote cells that contain the separator, and remove notes`,
+        );
+      yield csvRecord((name) => cells[header.indexOf(name)]);
+    }
+    seek(end);
+  }
+}
+
+function csvRecord(cell: (name: string) => string | undefined): ParsedRecord {
+  const part = (name: string): FileContent => {
+    const text = unguarded(cell(name) ?? '');
+    const encoding =
+      cell(`${name}_encoding`)?.trim().toLowerCase() ?? (name === 'key' && text === '' ? 'null' : 'text');
+    if (/^\d(?:[.,]\d+)?E\+\d\d$/.test(text))
+      throw new MalformedError(
+        `a spreadsheet has rounded the ${name} to ${text}: import the original export`,
+      );
+    if (encoding === 'text' || (text !== '' && ['', 'null'].includes(encoding)))
+      return { form: 'text', text };
+    if (encoding === 'null') return null;
+    if (encoding === 'base64') return base64Content(text);
+    const message = /^\s*protobuf:([\w.]+)\s*$/i.exec(cell(`${name}_encoding`) ?? '')?.[1];
+    if (message !== undefined) return { form: 'decoded', text, message };
+    if (['avro', 'protobuf', 'json'].includes(encoding)) return { form: 'decoded', text };
+    throw new MalformedError(
+      `${name}_encoding is "${shortened(encoding, 40)}": use text, base64, null, avro, protobuf or json`,
+    );
+  };
+  const headers = unguarded(cell('headers') ?? '').trim() || 'null';
+  parseJson(headers);
+  return {
+    partition: wholeOf(cell('partition')),
+    timestamp: timestampOf(cell('timestamp')),
+    key: part('key'),
+    value: part('value'),
+    headers: headersOf(headers),
+  };
+}

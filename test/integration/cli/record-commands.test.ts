@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { watchForAbortedRecords } from '../../../src/cli/subcommands/consume-aborted.ts';
+import { readUntil } from '../../../src/clients/kafka/consumer/read-until.ts';
+import type { ConsumerRecord } from '../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { startCluster, type TestCluster } from '../../../src/testkit/index.ts';
+import { launcher, runInThread, runScript } from '../../support/command.ts';
+import { storedRecords } from '../../support/kafka/stored-records.ts';
+
+describe('the commands for records', () => {
+  let cluster: TestCluster;
+  const dir = mkdtempSync(join(tmpdir(), 'records-'));
+  const run = (line: string, ...more: string[]) =>
+    runInThread('streamkeeper', [...line.split(' '), ...more, '-b', cluster.bootstrapServers]);
+  const printed = async (line: string) => (await run(`consume ${line} -f %s`)).stdout;
+  const file = (content: string | Buffer) => {
+    writeFileSync(join(dir, 'input'), content);
+    return join(dir, 'input');
+  };
+  const startMs = Date.now() - 60_000;
+
+  before(async () => {
+    cluster = await startCluster({
+      topics: { source: 3, copy: 3, partial: 1, files: 1, wrapped: 1, payments: 1 },
+      logLevel: 'silent',
+    });
+    // The records a, b, X and c have the offsets 0, 2, 4 and 6. X is aborted.
+    const producer = cluster.producer({ transactionalId: 'till' });
+    await producer.initTransactions();
+    for (const [at, value] of [...'abXc'].entries()) {
+      producer.beginTransaction();
+      await producer.send({ topic: 'payments', value, timestamp: startMs + at });
+      await (value === 'X' ? producer.abortTransaction() : producer.commitTransaction());
+    }
+  });
+  after(async () => {
+    await cluster.close();
+    rmSync(dir, { recursive: true });
+  });
+
+  it('produce --import copies arbitrary records that consume --json has printed', async () => {
+    const records = fc.sample(storedRecords, { seed: 1, numRuns: 500 });
+    await cluster.producer().sendMany(records.map((one) => ({ topic: 'source', ...one })));
+    const { stdout } = await run('consume source -e --json');
+    const args = [
+      'produce',
+      'copy',
+      '--import',
+      '--keep-partitions',
+      '--keep-timestamps',
+      '-b',
+      cluster.bootstrapServers,
+    ];
+    const imported = await runScript(launcher('streamkeeper'), args, {
+      input: `\ufeff${stdout.replaceAll('\n', '\r\n\r\n')}`,
+    });
+    assert.equal(imported.code, 0, imported.stderr);
+    const consumer = cluster.consumer();
+    consumer.assign([0, 1, 2].map((partition) => ({ topic: 'copy', partition })));
+    consumer.seekToBeginning();
+    const copies = [];
+    for await (const read of readUntil(consumer, await consumer.endOffsets(consumer.assignment())))
+      copies.push(...read.records);
+    const contents = (all: readonly (typeof records)[number][] | readonly ConsumerRecord[]) =>
+      all
+        .toSorted((a, b) => a.partition - b.partition)
+        .map((one) => [one.partition, one.exactTimestamp ?? one.timestamp, one.key, one.value, one.headers]);
+    assert.deepEqual(contents(copies), contents(records));
+  });
+
+  it('produce --import stops at a bad or rejected record, and names its line and the records written', async () => {
+    const decoded = await run(
+      'produce partial --import',
+      file('{"value":"a"}\n\n{"value":{},"valueSchemaId":1}\n{"value":"b"}'),
+    );
+    assert.match(decoded.stderr, /line 3: .*without --decode.*\(sent 1 records to partial\)/);
+    const rejected = await run(
+      'produce partial --import -X max.request.size=200',
+      file(`{"value":"${'x'.repeat(200)}"}\n{"value":"c"}`),
+    );
+    assert.match(rejected.stderr, /line 1: .*larger.*\n.*sent 0 records to partial, 1 failed/);
+    assert.deepEqual([decoded.code, rejected.code], [1, 1]);
+    await cluster.topic('partial').shouldHave(['a']);
+  });
+
+  it('produce without --import sends an exported record as a value, and names the flag', async () => {
+    const { code, stderr } = await run('produce wrapped', (await run('consume payments -n 1 --json')).stdout);
+    assert.equal(code, 0);
+    assert.match(stderr, /warning: .*--import/);
+  });
+
+  it('produce --file sends all bytes of a file as one record', async () => {
+    await run('produce files -k name --file', file(Buffer.from('fffe0d0a000a', 'hex')));
+    assert.equal((await run('consume files -e -K = --value-format hex')).stdout, 'name=fffe0d0a000a\n');
+  });
+
+  it('consume -o -N counts the records that it would print', async () => {
+    assert.equal(await printed('payments -e -o -2'), 'Xc');
+    assert.equal(await printed('payments -e -o -2 --isolation read_committed'), 'bc');
+    assert.equal(await printed('payments -e -o -5'), 'abXc');
+  });
+
+  it('consume --until stops before an offset or a time', async () => {
+    assert.equal(await printed('payments --until 4 -o -1'), 'b');
+    await cluster.admin().createTopics([{ name: 'timed', partitions: 1 }]);
+    await cluster
+      .producer()
+      .sendMany([...'abc'].map((value, at) => ({ topic: 'timed', value, timestamp: startMs + at })));
+    assert.equal(await printed(`timed --until @${startMs + 2}`), 'ab');
+  });
+
+  it('consume warns of an aborted transaction only when it has printed one of its records', async () => {
+    for (const [start, end, expected] of [
+      [0, 4, 0],
+      [0, 7, 1],
+      [5, 7, 0],
+    ] as const) {
+      const consumer = cluster.consumer({ isolationLevel: 'read_uncommitted' });
+      const partition = { topic: 'payments', partition: 0 };
+      const warnings: string[] = [];
+      const onPrinted = watchForAbortedRecords(consumer, { warn: (text) => warnings.push(text) });
+      consumer.assign([partition]);
+      consumer.seek(partition, start);
+      for await (const { records } of readUntil(consumer, [{ ...partition, offset: end }]))
+        records.forEach(onPrinted);
+      assert.equal(warnings.length, expected);
+      for (const warning of warnings) assert.match(warning, /payments-0@4: add --isolation read_committed/);
+    }
+  });
+
+  it('consume says that a new group starts after the existing records', async () => {
+    const args = ['consume', 'payments', '-g', 'new', '-b', cluster.bootstrapServers];
+    const child = spawn(process.execPath, [launcher('streamkeeper'), ...args], {
+      timeout: 30_000,
+      killSignal: 'SIGKILL',
+    });
+    const closed = once(child, 'close');
+    const [warning] = await Promise.race([once(child.stderr, 'data'), closed]);
+    child.kill();
+    await closed;
+    assert.match(String(warning), /group new starts at the end of payments.*--offset beginning/);
+  });
+
+  it('group reset shifts committed offsets within the log', async () => {
+    assert.match(
+      (await run('group reset shifted -t payments --to +1')).stderr,
+      /no offset in payments-0 to shift/,
+    );
+    await cluster
+      .admin()
+      .alterConsumerGroupOffsets('shifted', [{ topic: 'payments', partition: 0, offset: 2 }]);
+    assert.match((await run('group reset shifted --to +1')).stdout, /offset 3 .*previously 2/);
+    const clamped = await run('group reset shifted --to -9');
+    assert.match(clamped.stderr + clamped.stdout, /outside the log.*\n.*offset 0 /);
+  });
+
+  it('topic trim names the remedy for a compacted topic', async () => {
+    await cluster.admin().createTopics([{ name: 'table', configs: { 'cleanup.policy': 'compact' } }]);
+    assert.match((await run('topic trim table --before 0')).stderr, /compact,delete.*\(POLICY_VIOLATION\)/);
+  });
+});
