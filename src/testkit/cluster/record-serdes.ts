@@ -42,8 +42,10 @@ export function checkSerdes(options: Serializers | Deserializers<unknown, unknow
 
 /** Returns a record for a producer of bytes. */
 export async function serialized(topic: string, record: NewRecord, serializers: Serializers) {
+  const { addedHeaders = [], ...fields } = record;
   // An asynchronous serializer may change this list.
   const headers = Object.entries(record.headers ?? {}).map(([key, value]) => ({ key, value }));
+  headers.push(...addedHeaders);
   const serialize = async (part: 'key' | 'value'): Promise<Uint8Array | null> => {
     const [serializer, content] = [serializers[`${part}Serializer`], record[part]];
     if (serializer === undefined || content === undefined || content === null) return bytesOf(content);
@@ -51,7 +53,7 @@ export async function serialized(topic: string, record: NewRecord, serializers: 
       ? serializer.serializeAsync(content as never, { topic, part, headers })
       : serializer.serialize(content as never, { topic, part });
   };
-  return { ...record, topic, key: await serialize('key'), value: await serialize('value'), headers };
+  return { ...fields, topic, key: await serialize('key'), value: await serialize('value'), headers };
 }
 
 /** Rejects with an error that names the record. */

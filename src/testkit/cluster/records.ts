@@ -12,6 +12,8 @@ export interface NewRecord {
   readonly key?: Content;
   readonly value: Content;
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>>;
+  /** They follow `headers`, and their keys may repeat. */
+  readonly addedHeaders?: readonly { readonly key: string; readonly value: string | Uint8Array | null }[];
   readonly partition?: number;
   readonly timestamp?: number;
 }
@@ -48,12 +50,14 @@ export interface ExpectedRecord {
   readonly value?: Content;
   /** The record may have additional headers. */
   readonly headers?: Readonly<Record<string, Content>>;
+  /** More headers that the record must have. Their keys may repeat. */
+  readonly addedHeaders?: NonNullable<NewRecord['addedHeaders']>;
   readonly partition?: number;
   readonly offset?: number;
   readonly timestamp?: number;
 }
 
-const NEW_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp'];
+const NEW_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp', 'addedHeaders'];
 const SHOWN_RECORDS = 20;
 /**
  * Limits the backtracking in `areInOrder`. Only long, non-matching lists of identical records approach it.
@@ -124,7 +128,7 @@ export const withRaw = <R extends object>(record: R, raw: ConsumerRecord): R & {
 export function isLike(record: DecodedRecord, expected: ExpectedRecord, how: Comparing): boolean {
   if (isMatcher(expected)) return matches({ ...record }, expected, false);
   const { raw } = record;
-  const { headers = {} } = expected;
+  const { headers = {}, addedHeaders = [] } = expected;
   const isPartial = how.partial === true;
   const hasPart = (part: 'key' | 'value'): boolean =>
     expected[part] === undefined ||
@@ -139,6 +143,7 @@ export function isLike(record: DecodedRecord, expected: ExpectedRecord, how: Com
     ) &&
     hasPart('key') &&
     hasPart('value') &&
+    addedHeaders.every(({ key, value }) => hasHeader([key, value])) &&
     (isMatcher(headers) ? matches(record.headers, headers, false) : Object.entries(headers).every(hasHeader))
   );
 }

@@ -10,9 +10,16 @@ import { integer, mapOf, optionalInteger, route, within } from './route.ts';
 const TOPIC = '/clusters/:cluster/topics/:topic';
 
 const text = v.nullable(v.string());
+const HEADER_VALUE = v.union([text, v.strictObject({ $base64: v.string() })]);
 const RECORD_FIELDS = {
   key: v.exactOptional(content),
-  headers: v.exactOptional(mapOf(v.union([text, v.strictObject({ $base64: v.string() })]))),
+  headers: v.exactOptional(mapOf(HEADER_VALUE)),
+  addedHeaders: v.exactOptional(
+    v.pipe(
+      v.array(v.strictObject({ key: v.string(), value: HEADER_VALUE })),
+      v.description('They follow `headers`, and their keys may repeat'),
+    ),
+  ),
   partition: optionalInteger,
   timestamp: optionalInteger,
 };
@@ -42,8 +49,12 @@ function decodeRecord(given: v.InferOutput<typeof EXPECTED_RECORD>): ExpectedRec
   if (Array.isArray(given)) throw new TypeError('a record is a string or an object, not a list');
   const decodeAll = (fields: object): object =>
     Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, decodeContent(value)]));
-  const { headers, ...fields } = given;
-  return { ...decodeAll(fields), ...(headers && { headers: decodeAll(headers) }) } as ExpectedRecord;
+  const { headers, addedHeaders, ...fields } = given;
+  return {
+    ...decodeAll(fields),
+    ...(headers && { headers: decodeAll(headers) }),
+    ...(addedHeaders && { addedHeaders: addedHeaders.map(decodeAll) }),
+  } as ExpectedRecord;
 }
 
 function decodeNewRecords(records: v.InferOutput<typeof NEW_RECORD>[], bodyText: string): NewRecord[] {

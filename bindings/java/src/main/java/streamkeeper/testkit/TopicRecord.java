@@ -4,6 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,9 +54,15 @@ public final class TopicRecord {
   /** A key as LongSerializer writes it. */
   public TopicRecord longKey(long key) { return key(longBytes(key)); }
 
+  /** Replaces the value of an earlier call with this name. To repeat a name, use {@link #addHeader}. */
   public TopicRecord header(String name, String value) { return new TopicRecord(fields, Fields.with(headers, name, value)); }
 
   public TopicRecord header(String name, byte[] value) { return new TopicRecord(fields, Fields.with(headers, name, value)); }
+
+  /** Appends a header, whose name may repeat. An assertion needs each value, in any order. */
+  public TopicRecord addHeader(String name, String value) { return withAddedHeader(name, value); }
+
+  public TopicRecord addHeader(String name, byte[] value) { return withAddedHeader(name, value); }
 
   public TopicRecord partition(int partition) { return with("partition", partition); }
 
@@ -68,6 +75,13 @@ public final class TopicRecord {
   public String toString() { return "TopicRecord" + fields; }
 
   private TopicRecord with(String name, Object value) { return new TopicRecord(Fields.with(fields, name, value), headers); }
+
+  private TopicRecord withAddedHeader(String name, Object value) {
+    var added = new ArrayList<Object>();
+    if (fields.get("addedHeaders") instanceof List<?> earlier) added.addAll(earlier);
+    added.add(Fields.with(Map.of("key", name), "value", value));
+    return with("addedHeaders", added);
+  }
 
   private static byte[] intBytes(int number) { return ByteBuffer.allocate(Integer.BYTES).putInt(number).array(); }
 

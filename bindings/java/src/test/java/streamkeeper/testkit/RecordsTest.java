@@ -152,6 +152,15 @@ class RecordsTest {
     assertThrows(StreamkeeperException.class, () -> topic.with("isolation", "read_committed").read());
   }
 
+  @Test
+  void addHeaderRepeatsANameAndHeaderReplacesIt() {
+    var record = TopicRecord.of("v").header("via", "x").header("via", "a").addHeader("via", "b").addHeader("via", new byte[] {-1});
+    orders.produce(record);
+    var stored = orders.shouldContain(record).raw().headers();
+    assertEquals(List.of("YQ==", "Yg==", "/w=="), stored.stream().map(header -> header.get("value")).toList());
+    assertThrows(AssertionError.class, () -> orders.within(Duration.ofMillis(1)).shouldContain(record.addHeader("via", "x")));
+  }
+
   @Nested
   class WithItsOwnData {
     @BeforeAll
