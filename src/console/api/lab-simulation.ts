@@ -40,6 +40,8 @@ export type MessageContent =
   /** Pings, group heartbeats, and fetches that move no records. */
   | { readonly kind: 'heartbeat'; readonly name: string };
 
+export type MessageKind = MessageContent['kind'];
+
 export type LabMessage = MessageContent & {
   readonly id: number;
   readonly from: Endpoint;
@@ -51,10 +53,14 @@ export type LabMessage = MessageContent & {
 export interface TimeSettings {
   readonly isPaused: boolean;
   readonly speed: number;
+  /** Slows the time while a message that the lesson is about travels. Setting only `speed` turns it off. */
+  readonly isAutomatic: boolean;
   readonly showsHeartbeats: boolean;
 }
 
 export interface LabFrame extends TimeSettings {
+  /** Differs from `speed` during automatic slow motion. */
+  readonly currentSpeed: number;
   /** The cluster's wall clock, as in its events. */
   readonly nowMs: number;
   /** The messages in flight, oldest first. */

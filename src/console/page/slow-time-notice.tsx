@@ -15,7 +15,7 @@ export function SlowTimeNotice({ simulation }: { simulation: LabSimulation }) {
   const [{ isPaused, speed }, setFrame] = useState(() => simulation.frame());
   if (!isPaused && speed >= 1) return null;
   const run = (): void => {
-    simulation.set({ isPaused: false, speed: 1 });
+    simulation.set({ isPaused: false, speed: 1, isAutomatic: true });
     setFrame(simulation.frame());
   };
   return (

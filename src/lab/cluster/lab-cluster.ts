@@ -8,6 +8,7 @@ import {
   type ServerAction,
   type Subject,
 } from '../../console/api/lab.ts';
+import type { MessageKind } from '../../console/api/lab-simulation.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { ClusterEvent, LabAction } from '../../events/event.ts';
@@ -42,6 +43,8 @@ export interface LabClusterDependencies {
 /** The lab's servers and clients from one reset to the next: what a button or a lesson can do and check. */
 export class LabCluster {
   readonly pictures: Pictures;
+  /** In the lab's file, time slows while a message of these kinds travels. */
+  slowMessages: readonly MessageKind[] = [];
   private readonly deps: LabClusterDependencies;
   private readonly kit: ClusterGeneration;
   private readonly servers: readonly ServerControl[];

@@ -1,4 +1,5 @@
 import type { LabPicture } from '../../console/api/lab-picture.ts';
+import type { MessageKind } from '../../console/api/lab-simulation.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { ClusterEvent } from '../../events/event.ts';
@@ -63,6 +64,10 @@ export class Lab {
   /** Also works during a reset. */
   events(): ClusterEvent[] {
     return this.current?.events() ?? [];
+  }
+
+  slowsFor(kind: MessageKind): boolean {
+    return this.current?.slowMessages.includes(kind) ?? false;
   }
 
   pictureAt(event: ClusterEvent): LabPicture | undefined {

@@ -18,6 +18,7 @@ import { master } from './master.ts';
 import { offsets } from './offsets.ts';
 import { peak } from './peak.ts';
 import { queue } from './queue.ts';
+import { SLOW_MESSAGES } from './slow-messages.ts';
 import { znodes } from './znodes.ts';
 import { zxid } from './zxid.ts';
 
@@ -74,6 +75,7 @@ export class Lessons {
   start(id: LessonId): Promise<void> {
     return this.lab.reset(async (cluster) => {
       cluster.show({ topics: [SAMPLE_TOPIC] });
+      cluster.slowMessages = SLOW_MESSAGES[id] ?? [];
       this.started.set(cluster, { id, lesson: await LESSONS[id](cluster), actions: 0 });
     }, ENSEMBLES[id]);
   }

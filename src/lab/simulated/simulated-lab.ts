@@ -47,7 +47,12 @@ export async function openSimulatedLab(clock: SimulatedClock, log: Log): Promise
   const { machines } = lab;
   const network = new SimulatedNetwork(machines, (name, id) => lab.shownTopic(name, id));
   machines.netOf = (owner, own) => network.netOf(owner, own);
-  const simulation = new Playback({ clock, clusterClock: machines.clock, transit: network.transit });
+  const simulation = new Playback({
+    clock,
+    clusterClock: machines.clock,
+    transit: network.transit,
+    slowsFor: (kind) => lab.slowsFor(kind),
+  });
   const options = labConsoleOptions(lab, () => {
     network.transit.hideAll();
     served.forgetClusters();

@@ -11,7 +11,8 @@ before(async () => {
   lab = await openSimulatedLab();
 });
 
-const resetSettings = () => lab.simulation.set({ isPaused: false, speed: 1, showsHeartbeats: false });
+const resetSettings = () =>
+  lab.simulation.set({ isPaused: false, speed: 1, isAutomatic: true, showsHeartbeats: false });
 const frame = () => lab.simulation.frame();
 const kindsOf = (messages: LabMessage[]) => [...new Set(messages.map(({ kind }) => kind))];
 const start = (id: number) => lab.call('lab.control', { action: 'restart', role: 'zookeeper', id });
@@ -46,6 +47,10 @@ describe("the sample cluster of the lab's file", () => {
     assert.deepEqual([...new Set(topics)], ['orders']);
   });
 
+  it('does not slow down for messages outside a lesson', async () => {
+    for (let count = 0; count < 6; count++) assert.equal(await elapsedMs(() => lab.tick(200)), 200);
+  });
+
   it('shows heartbeats on request', async () => {
     lab.simulation.set({ showsHeartbeats: true });
     const names = (await messagesWithin(7000)).flatMap((each) =>
@@ -74,6 +79,28 @@ describe("the time of the lab's file", () => {
     }
     lab.simulation.set({ isPaused: true });
     assert.equal(await elapsedMs(() => lab.tick(200)), 0);
+  });
+
+  it("slows from the moment a lesson's message is sent, and runs normally afterwards", async () => {
+    for (const id of [1, 2]) await start(id);
+    const firstProgress = new Map<number, number>();
+    for (let count = 0; count < 40; count++) {
+      const { messages, currentSpeed } = frame();
+      const votes = messages.filter(({ kind }) => kind === 'vote');
+      assert.equal(currentSpeed, votes.length > 0 ? 1 / 25 : 1);
+      for (const { id, progress } of votes) if (!firstProgress.has(id)) firstProgress.set(id, progress);
+      await lab.tick(100);
+    }
+    assert.ok(firstProgress.size >= 3 && Math.max(...firstProgress.values()) < 0.21);
+    assert.equal(lab.lab.cluster.nodes.modeOf(2), 'leader');
+    assert.equal(await elapsedMs(() => lab.tick(200)), 200);
+  });
+
+  it("keeps the reader's own speed while a lesson's messages travel", async () => {
+    lab.simulation.set({ speed: 1 });
+    for (const id of [1, 2]) await start(id);
+    for (let count = 0; count < 5; count++) assert.equal(await elapsedMs(() => lab.tick(200)), 200);
+    assert.equal(lab.lab.cluster.nodes.modeOf(2), 'leader');
   });
 
   it('does not make up for the hour in which the tab was hidden', async () => {

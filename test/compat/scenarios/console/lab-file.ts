@@ -75,7 +75,7 @@ async function useTimeByKeyboard(visit: PageVisit): Promise<void> {
   await vote.waitFor();
   await press('Tab', 'End');
   assert.equal((await frameOf(page)).speed, 10);
-  await press('Home', 'Tab', 'Space');
+  await press('Home', 'Tab', 'Tab', 'Space');
   const { speed, showsHeartbeats } = await frameOf(page);
   assert.deepEqual({ speed, showsHeartbeats }, { speed: 1 / 100, showsHeartbeats: true });
   await look('paused-election');

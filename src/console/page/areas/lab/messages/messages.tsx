@@ -31,7 +31,7 @@ export function Messages() {
     return () => observer.disconnect();
   }, []);
   if (frame === undefined) return null;
-  const messages = frame.isPaused || frame.speed < TOO_FAST ? frame.messages.slice(0, MAX_DRAWN) : [];
+  const messages = frame.isPaused || frame.currentSpeed < TOO_FAST ? frame.messages.slice(0, MAX_DRAWN) : [];
   const drawn =
     messages.length === 0 || layer.current === null ? [] : layOut(messages, centersIn(layer.current));
   const elsewhere = messages.length - new Set(drawn.map(({ message }) => message)).size;

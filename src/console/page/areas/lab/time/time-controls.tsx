@@ -15,6 +15,11 @@ const t = texts({
     '运行到下一条消息到达或发出，然后暂停',
   ],
   speed: ['Speed of time', '时间速度'],
+  automatic: ['Auto', '自动'],
+  automaticHint: [
+    'Slows the time while a message that the lesson is about travels',
+    '与本课有关的消息在传输时，自动放慢时间',
+  ],
   heartbeats: ['Heartbeats', '心跳'],
   heartbeatsHint: ['Also shows pings, heartbeats and empty fetches', '同时显示 ping、心跳和空的拉取'],
   noMessage: [
@@ -29,14 +34,15 @@ export function TimeControls() {
 }
 
 function Controls({ simulation }: { simulation: LabSimulation }) {
-  const { isPaused, speed, showsHeartbeats } = simulation.frame();
+  const { isPaused, speed, currentSpeed, isAutomatic, showsHeartbeats } = simulation.frame();
   const [, setRendered] = useState('');
   const [hadMessage, setHadMessage] = useState(true);
   useEachFrame((frame) => {
-    setRendered([frame.isPaused, frame.speed, frame.showsHeartbeats].join());
+    setRendered(
+      [frame.isPaused, frame.speed, frame.currentSpeed, frame.isAutomatic, frame.showsHeartbeats].join(),
+    );
     if (!frame.isPaused || frame.messages.length > 0) setHadMessage(true);
   });
-  const speedText = speed < 1 ? `1/${Math.round(1 / speed)}×` : `${speed}×`;
   return (
     <fieldset class="row time-controls" aria-label={t.time}>
       <button
@@ -56,14 +62,22 @@ function Controls({ simulation }: { simulation: LabSimulation }) {
         value={SPEEDS.indexOf(speed)}
         title={t.speed}
         aria-label={t.speed}
-        aria-valuetext={speedText}
+        aria-valuetext={speedText(speed)}
         onInput={({ currentTarget }) =>
           simulation.set({ speed: SPEEDS[currentTarget.valueAsNumber] ?? speed })
         }
       />
       <span class="mono time-speed" aria-hidden="true">
-        {speedText}
+        {speedText(currentSpeed)}
       </span>
+      <label title={t.automaticHint}>
+        <input
+          type="checkbox"
+          checked={isAutomatic}
+          onChange={({ currentTarget }) => simulation.set({ speed: 1, isAutomatic: currentTarget.checked })}
+        />
+        {t.automatic}
+      </label>
       <ClusterTime />
       <label title={t.heartbeatsHint}>
         <input
@@ -80,12 +94,16 @@ function Controls({ simulation }: { simulation: LabSimulation }) {
   );
 }
 
+function speedText(speed: number): string {
+  return speed < 1 ? `1/${Math.round(1 / speed)}×` : `${speed}×`;
+}
+
 /** Has milliseconds only while they are slow enough to read. */
 function ClusterTime() {
   const [text, setText] = useState('');
-  useEachFrame(({ nowMs, isPaused, speed }) => {
+  useEachFrame(({ nowMs, isPaused, currentSpeed }) => {
     const [, timeOfDay = ''] = time(nowMs).split(' ');
-    setText(isPaused || speed < 1 ? timeOfDay : timeOfDay.replace(/\..*/, ''));
+    setText(isPaused || currentSpeed < 1 ? timeOfDay : timeOfDay.replace(/\..*/, ''));
   });
   return <time class="mono faint">{text}</time>;
 }
