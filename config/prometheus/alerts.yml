@@ -83,6 +83,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "A replica that may lack records has become leader while others were missing. The controller's log names the partitions."
+      - alert: KafkaLogDirectoryFull
+        expr: streamkeeper_log_directory_full > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full and refuses producers. streamkeeper doctor lists the largest topics, and streamkeeper topic delete frees their space."
       - alert: KafkaLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: { severity: critical }

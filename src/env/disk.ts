@@ -133,9 +133,9 @@ export interface Disk {
    * Makes `writeAsync` always run off the main thread on the device that holds `path`, however fast it is.
    */
   distrust?(path: string): void;
-  /** Total and usable size of the volume that holds `path`. */
-  volume(path: string): { totalBytes: number; usableBytes: number };
-  volumeAsync?(path: string): Promise<{ totalBytes: number; usableBytes: number }>;
+  /** Total and usable size of the volume that holds `path`. `privilegedBytes` is what this process can use in addition, as root. */
+  volume(path: string): { totalBytes: number; usableBytes: number; privilegedBytes?: number };
+  volumeAsync?(path: string): Promise<{ totalBytes: number; usableBytes: number; privilegedBytes?: number }>;
 }
 
 export type Volume = ReturnType<Disk['volume']>;

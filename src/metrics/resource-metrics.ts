@@ -45,7 +45,7 @@ export class ResourceMetrics implements MetricSource {
 
   *metrics(): Iterable<MetricFamily> {
     const { server } = this.resources;
-    const sizes = (which: keyof Volume) =>
+    const sizes = (which: 'usableBytes' | 'totalBytes') =>
       [...new Set(this.resources.directories())].flatMap((directory) => {
         const volume = this.volumes.get(directory);
         return volume ? [{ value: volume[which], labels: { server, directory } }] : [];

@@ -59,6 +59,7 @@ import { exactlyOnceKillsScenarios } from './scenarios/exactly-once-kills.ts';
 import { exactlyOnceMixedScenario } from './scenarios/exactly-once-mixed.ts';
 import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.ts';
 import { foreignMembersScenario } from './scenarios/foreign-members.ts';
+import { fullDisksScenario } from './scenarios/full-disks.ts';
 import { handlersKillsScenario } from './scenarios/handlers-kills.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { imageScenarios } from './scenarios/images.ts';
@@ -217,6 +218,7 @@ export const allScenarios: readonly Scenario[] = [
   shareFailoverScenario,
   foreignMembersScenario,
   shareGroupsToolScenario,
+  fullDisksScenario,
   tokensMixedScenario,
   securedStartScenario,
   ...migrationRoundTripScenarios,

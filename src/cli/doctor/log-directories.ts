@@ -1,4 +1,6 @@
+import { LOW_SPACE_REMEDY, lowSpaceText } from '../../base/disk-reserve.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import { findLowSpace } from '../../clients/kafka/admin/low-space.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Finding } from './finding.ts';
 
@@ -16,5 +18,18 @@ export async function checkLogDirectories(admin: Admin, brokerIds: readonly numb
         remedy:
           "the broker's log has the cause, such as a full or failed disk or deleted files: remove it, and restart the broker",
       })),
+  );
+}
+
+/** Only warns, because a cluster with one full disk may work, and a volume may report a wrong size. */
+export async function checkDiskSpace(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
+  const found = await Promise.all(brokerIds.map((id) => findLowSpace(admin, id)));
+  return found.flatMap((directories, index) =>
+    directories.map((directory) => ({
+      check: 'brokers',
+      verdict: 'warning',
+      message: `broker ${brokerIds[index]}: ${lowSpaceText(directory)}`,
+      remedy: LOW_SPACE_REMEDY,
+    })),
   );
 }

@@ -15,7 +15,7 @@ import { checkDeletions } from '../doctor/deletions.ts';
 import { type Finding, VERDICTS, type Verdict } from '../doctor/finding.ts';
 import { checkGroups } from '../doctor/groups.ts';
 import { checkInternalTopics } from '../doctor/internal-topics.ts';
-import { checkLogDirectories } from '../doctor/log-directories.ts';
+import { checkDiskSpace, checkLogDirectories } from '../doctor/log-directories.ts';
 import { checkMigration } from '../doctor/migration.ts';
 import { checkPartitions } from '../doctor/partitions.ts';
 import { checkPlatform } from '../doctor/platform.ts';
@@ -100,6 +100,7 @@ async function examineKafka(
       const brokerIds = [...metadata.brokers.keys()];
       return [
         ...(areReachable ? await checkLogDirectories(admin, brokerIds) : []),
+        ...(areReachable ? await checkDiskSpace(admin, brokerIds) : []),
         ...(await checkPartitions(admin, brokerIds)),
         ...(await checkInternalTopics(admin, brokerIds)),
         ...(areReachable ? await checkDeletions(admin) : []),

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import type { LowSpace } from '../../base/disk-reserve.ts';
 import { change, type Failure, read } from './call.ts';
 import { wireName } from './lists.ts';
 
@@ -56,6 +57,10 @@ export interface Reachability {
   readonly troubled: readonly TroubledPartition[];
 }
 
+export interface LowDisk extends LowSpace {
+  readonly brokerId: number;
+}
+
 export interface Rates {
   readonly atMs: number;
   readonly recordsPerSecond: number;
@@ -111,6 +116,7 @@ const id = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(0x7fff_ffff
 export const overviewCalls = {
   overview: read(nothing).gives<Overview>(),
   reachability: read(nothing).gives<Reachability>(),
+  lowDisks: read(nothing).gives<readonly LowDisk[]>(),
   throughput: read(nothing).gives<Throughput>(),
   keeperServers: read(nothing).gives<readonly KeeperServer[]>(),
   keeperMembers: read(nothing).gives<readonly KeeperMember[]>(),

@@ -223,13 +223,21 @@ function protectsOpenFiles(path: string): boolean {
   }
 }
 
+/** The `statfs` type of ext2, ext3 and ext4, which reserve blocks for root. */
+const EXT4 = 0xef53;
+
 /**
  * Blocks are counted in `frsize`. `bsize` is the preferred transfer size, which is larger on virtiofs, but it
  * is all that Node 20 and 22 report.
  */
-function volumeOf({ blocks, bavail, bsize, frsize }: fs.StatsFs & { readonly frsize?: number }): Volume {
+function volumeOf(stats: fs.StatsFs & { readonly frsize?: number }): Volume {
+  const { type, blocks, bfree, bavail, bsize, frsize } = stats;
   const blockBytes = frsize || bsize;
-  return { totalBytes: blocks * blockBytes, usableBytes: bavail * blockBytes };
+  const volume = { totalBytes: blocks * blockBytes, usableBytes: bavail * blockBytes };
+  if (type !== EXT4 || process.geteuid?.() !== 0) return volume;
+  // ext4 keeps 2% of the blocks, and at most 4096, even from root.
+  const rootBlocks = bfree - bavail - Math.min(Math.ceil(blocks / 50), 4096);
+  return rootBlocks > 0 ? { ...volume, privilegedBytes: rootBlocks * blockBytes } : volume;
 }
 
 /** Removes one entry at a time, because `fs.rm` would queue a thread pool call for every file at once. */

@@ -1,6 +1,7 @@
 import { unlessAborted } from '../../base/abort.ts';
 import { groupBy } from '../../base/collections.ts';
 import { pause } from '../../base/pause.ts';
+import type { Volume } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import {
@@ -14,6 +15,7 @@ import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-p
 import type { BrokerReplicaEnd, ReplicaEndsPort, ReplicaQuery } from '../controller/ports.ts';
 import type { BrokerLink } from './broker-link.ts';
 import type { BrokerLinks } from './broker-links.ts';
+import { listReplicaVolumes } from './replica-volumes.ts';
 
 const LIST_OFFSETS = { request: ListOffsetsRequest, response: ListOffsetsResponse };
 /** The first version that returns a single offset. */
@@ -23,14 +25,17 @@ const RETRY_MS = 100;
 /** A request of this size costs a broker a few milliseconds. */
 const MAX_PARTITIONS_PER_REQUEST = 500;
 
-/** Asks one broker. `isRecent` is whether `send` uses {@link MAX_TIMESTAMP_VERSION}. */
-type List<T> = (
+/** Asks one broker. */
+type List<T> = (link: BrokerLink, partitions: readonly TopicPartition[]) => Promise<ReadonlyMap<string, T>>;
+
+/** `isRecent` is whether `send` uses {@link MAX_TIMESTAMP_VERSION}. */
+type ListOffsets<T> = (
   send: SendListOffsets,
   partitions: readonly TopicPartition[],
   isRecent: boolean,
 ) => Promise<ReadonlyMap<string, T>>;
 
-/** Asks brokers where the logs of their replicas start and end. */
+/** Asks brokers where the logs of their replicas start and end, and how much room they have. */
 export class ReplicaEnds implements ReplicaEndsPort {
   private readonly env: Pick<Env, 'timers' | 'log'>;
   private readonly links: BrokerLinks;
@@ -47,13 +52,22 @@ export class ReplicaEnds implements ReplicaEndsPort {
     timeoutMs: number,
     estimates: EpochEstimates,
   ): Promise<BrokerReplicaEnd[][]> {
-    return this.ask(queries, timeoutMs, (...request) => listReplicaEnds(...request, estimates));
+    return this.ask(
+      queries,
+      timeoutMs,
+      withListOffsets((...request) => listReplicaEnds(...request, estimates)),
+    );
   }
 
   /** The log start offsets of the replicas that respond, and are not known to lack segments. */
   async startsOf(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<number[][]> {
-    const results = await this.ask(queries, timeoutMs, listReplicaStarts);
+    const results = await this.ask(queries, timeoutMs, withListOffsets(listReplicaStarts));
     return results.map((starts) => starts.map(({ offset }) => offset).filter((offset) => offset >= 0));
+  }
+
+  /** The volumes of the replicas that respond. */
+  volumesOf(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<Volume[][]> {
+    return this.ask(queries, timeoutMs, listReplicaVolumes);
   }
 
   private async ask<T>(
@@ -114,20 +128,22 @@ export class ReplicaEnds implements ReplicaEndsPort {
   }
 }
 
+function withListOffsets<T>(list: ListOffsets<T>): List<T> {
+  return async (link, partitions) => {
+    const isRecent = await link.serves(ListOffsetsRequest, MAX_TIMESTAMP_VERSION);
+    const version = isRecent ? MAX_TIMESTAMP_VERSION : OLDEST_VERSION;
+    return list((request) => link.request(LIST_OFFSETS, version, request), partitions, isRecent);
+  };
+}
+
 async function addEnds<T>(
   link: BrokerLink,
   partitions: readonly TopicPartition[],
   ends: Map<string, T>,
   list: List<T>,
 ): Promise<void> {
-  const findsMaxTimestamp = await link.serves(ListOffsetsRequest, MAX_TIMESTAMP_VERSION);
-  const version = findsMaxTimestamp ? MAX_TIMESTAMP_VERSION : OLDEST_VERSION;
   for (let at = 0; at < partitions.length; at += MAX_PARTITIONS_PER_REQUEST) {
-    const found = await list(
-      (request) => link.request(LIST_OFFSETS, version, request),
-      partitions.slice(at, at + MAX_PARTITIONS_PER_REQUEST),
-      findsMaxTimestamp,
-    );
+    const found = await list(link, partitions.slice(at, at + MAX_PARTITIONS_PER_REQUEST));
     for (const [key, end] of found) ends.set(key, end);
   }
 }

@@ -10,6 +10,7 @@ import type { Cleaning } from './cleaner/cleaning.ts';
 import { CleaningStats } from './cleaner/cleaning.ts';
 import { IoThrottle } from './cleaner/io-throttle.ts';
 import { dirtyRatio, isWorthCleaning, type LogToClean, logToClean } from './cleaner/log-to-clean.ts';
+import type { DiskSpace } from './common/disk-space.ts';
 import { isStorageError } from './common/log-error.ts';
 import { SegmentGoneError } from './common/segment-errors.ts';
 import type { UnifiedLog } from './unified-log.ts';
@@ -46,6 +47,9 @@ export interface UncleanableLog {
 interface InProgress {
   readonly log: CleanableLog;
   readonly generation: number;
+  readonly space: DiskSpace;
+  /** The free space at the start. */
+  readonly freeBytes: number;
   aborted: boolean;
   /** Shared by the reads whose bytes are not kept. */
   readBuffer: Buffer;
@@ -79,6 +83,8 @@ export class LogCleaner {
   private readonly inProgress = new Map<string, InProgress>();
   private readonly paused = new Map<string, number>();
   private readonly uncleanable = new Map<UnifiedLog, string>();
+  /** For logs whose cleaned copy did not fit: the free space above the reserve at which they are tried again. */
+  private readonly neededBytes = new WeakMap<CleanableLog, number>();
   private readonly lastCleanings = new Map<number, CleaningStats>();
   private maxDirtyRatio = 0;
   private maxOverdueMs = 0;
@@ -206,12 +212,17 @@ export class LogCleaner {
         resets.set(log.logDir, log);
       }
       const isDirtier = chosen === undefined || dirtyRatio(target) > dirtyRatio(chosen.target);
-      if (isDirtier && isWorthCleaning(target)) chosen = { log, target };
+      if (isDirtier && isWorthCleaning(target) && this.mayFit(log)) chosen = { log, target };
     }
     for (const [logDir, log] of resets) {
       await this.ports.cleanedOffsetChanged(logDir).catch((error: unknown) => this.failed(log, error));
     }
     return chosen;
+  }
+
+  private mayFit({ cleanable, space }: UnifiedLog): boolean {
+    const neededBytes = this.neededBytes.get(cleanable);
+    return neededBytes === undefined || space.freeBytes - space.reserveBytes > neededBytes;
   }
 
   private *compacted(): Generator<UnifiedLog, void> {
@@ -244,6 +255,8 @@ export class LogCleaner {
     const progress: InProgress = {
       log: cleanable,
       generation: cleanable.generation,
+      space: log.space,
+      freeBytes: log.space.freeBytes,
       aborted: false,
       readBuffer: NOTHING,
       wake: () => undefined,
@@ -252,6 +265,7 @@ export class LogCleaner {
     try {
       const stats = await this.cleanLog(progress, target);
       this.lastCleanings.set(index, stats);
+      this.neededBytes.delete(cleanable);
       await this.ports.cleanedOffsetChanged(log.logDir);
       return true;
     } catch (error) {
@@ -315,10 +329,24 @@ export class LogCleaner {
       await this.applyThrottle(progress, count);
       return count === length ? target : target.subarray(0, count);
     }
-    if (step.kind === 'written') await this.applyThrottle(progress, step.bytes);
-    else if (step.kind === 'wait') await log.whileOpen(step.what, () => step.work(() => !progress.aborted));
+    if (step.kind === 'written') {
+      await this.countWritten(progress, step.bytes);
+      await this.applyThrottle(progress, step.bytes);
+    } else if (step.kind === 'wait') await log.whileOpen(step.what, () => step.work(() => !progress.aborted));
     else await new Promise<void>((resolve) => this.env.timers.soon(resolve));
     return NOTHING;
+  }
+
+  /** Aborts a cleaning whose copy would fill the disk. */
+  private async countWritten(progress: InProgress, bytes: number): Promise<void> {
+    const { log, space, freeBytes } = progress;
+    space.wrote(bytes);
+    await space.dueMeasurement();
+    // Compaction frees space, so it may use more of the reserve than followers do.
+    if (space.hasRoom('internal', bytes + space.reserveBytes / 8)) return;
+    this.neededBytes.set(log, Number.isFinite(freeBytes) ? freeBytes - space.reserveBytes / 2 : 0);
+    this.env.log.warn(`${log.directory} is not compacted until its disk has room for a copy of a segment`);
+    abort(progress);
   }
 
   private async applyThrottle(progress: InProgress, bytes: number): Promise<void> {

@@ -10,6 +10,8 @@ export interface LogManagerOptions extends LogTaskTimes {
   readonly configFor: (topic: string) => LogConfig;
   /** The current `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: () => number;
+  /** The current `streamkeeper.disk.reserve.bytes`. */
+  readonly reserveBytes?: () => number | undefined;
   /** `num.recovery.threads.per.data.dir`: logs that are loaded at the same time. */
   readonly recoveryThreadsPerDataDir: number;
   readonly cleaner: CleanerConfig;

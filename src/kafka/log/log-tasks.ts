@@ -33,7 +33,8 @@ export interface LogTaskPorts {
   checkpointRecoveryPoints(): void;
   checkpointLogStarts(): void;
   checkpointHighWatermarks(): void;
-  checkForDeletedLogs(): void;
+  /** Looks for deleted files, and measures the free space. */
+  checkDirectories(): void;
 }
 
 /** Periodic tasks over all logs: retention, flushes, checkpoints, producer expiry and the check for deleted files. */
@@ -69,7 +70,7 @@ export class LogTasks {
     const highWatermarks = this.env.timers.every(times.highWatermarkCheckpointIntervalMs, () =>
       ports.checkpointHighWatermarks(),
     );
-    const deletions = this.env.timers.every(DELETION_CHECK_MS, () => ports.checkForDeletedLogs());
+    const deletions = this.env.timers.every(DELETION_CHECK_MS, () => ports.checkDirectories());
     this.timers = [begin, highWatermarks, deletions];
     this.leaps = this.env.timers.onLeap?.('checks', () => {
       void this.deleteOldSegments();
@@ -83,7 +84,7 @@ export class LogTasks {
   }
 
   /** The cleaner applies retention to compacted logs, between its rounds. */
-  private async deleteOldSegments(): Promise<void> {
+  async deleteOldSegments(): Promise<void> {
     await this.forEachLog('apply the retention', (log) => {
       if (!log.config.compact) log.applyRetention();
     });

@@ -24,7 +24,7 @@ export interface AppendQueueOptions {
 interface PartitionQueue {
   readonly partition: Partition;
   readonly batches: QueuedBatch[];
-  /** Waiting: for a later turn, or for the validation of a batch. */
+  /** Waiting: for a later turn, for a measurement of the free space, or for the validation of a batch. */
   state: 'idle' | 'collecting' | 'waiting';
 }
 
@@ -118,10 +118,11 @@ export class AppendQueue {
     const { partition, batches } = queue;
     const { appends, budget } = this.options;
     queue.state = 'waiting';
+    const space = partition.localLog?.space;
     let count = 0;
     let validating: Promise<unknown> | undefined;
     for (const batch of batches) {
-      validating = batch.summarizing;
+      validating = batch.summarizing ?? (space?.isFull === false ? space.dueMeasurement() : undefined);
       if (validating !== undefined || budget.mustWait(batch.append.records)) break;
       count++;
       validating = batch.appendTo(partition, appends);

@@ -277,7 +277,7 @@ export class ControllerCommandHandler {
   }
 
   /**
-   * Drops a replica that was reassigned to other brokers, or that lacks segments. Its log stays.
+   * Drops a replica that was reassigned to other brokers, or that lacks segments or disk space. Its log stays.
    */
   abandon(topicPartition: TopicPartition): void {
     const partition = this.deps.partitions.get(topicPartition.topic, topicPartition.partition);

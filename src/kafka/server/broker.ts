@@ -433,6 +433,7 @@ class BrokerServer implements Broker {
       ...logOptions(this.config),
       configFor: (topic) => this.topicConfigs.logConfigOf(topic),
       producerIdExpirationMs: () => this.config.producerIdExpirationMs,
+      reserveBytes: () => this.config.streamkeeperDiskReserveBytes ?? undefined,
       onLogDirFailure: (logDir, partitions) => this.logDirFailed(logDir, partitions),
       onAllLogDirsFailed: () =>
         this.options.onFatal?.(
@@ -528,6 +529,7 @@ class BrokerServer implements Broker {
     this.controllerClient?.close();
     this.replication?.logReport.close();
     this.replication?.incompleteReplicas.close();
+    this.replication?.fullReplicas.close();
     this.replication?.replicaEnds.close();
     this.configFollower?.stop();
     this.authorization?.stop();

@@ -14,9 +14,11 @@ import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
+import { FullReplicas } from './recovery/full-replicas.ts';
 import { IncompleteReplicas } from './recovery/incomplete-replicas.ts';
 import { LogReport } from './recovery/log-report.ts';
 
@@ -48,6 +50,7 @@ export interface Replication {
   readonly replicaEnds: ReplicaEnds;
   readonly logReport: LogReport;
   readonly incompleteReplicas: IncompleteReplicas;
+  readonly fullReplicas: FullReplicas;
   close(): void;
 }
 
@@ -88,6 +91,17 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     askController,
     resign: (partition) => replicas.abandon(partition),
   });
+  const fullReplicas = new FullReplicas({
+    ...deps,
+    replicaEnds,
+    askController,
+    resign: (partition) => replicas.abandon(partition),
+    setting: () => deps.config().streamkeeperDiskReserveBytes ?? undefined,
+    hasRole: (partition) => {
+      const replica = replicas.lookup(partition);
+      return !isRefused(replica) && !replica.isStopped;
+    },
+  });
   const replicas: ReplicaManager = new ReplicaManager(env, {
     brokerId,
     brokerEpoch,
@@ -100,7 +114,8 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
     askController,
-    withheld: (state) => logReport.withheld(state) ?? incompleteReplicas.withheld(state),
+    withheld: (state) =>
+      logReport.withheld(state) ?? incompleteReplicas.withheld(state) ?? fullReplicas.withheld(state),
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
     replicaSelection: selectionOf(config),
@@ -132,6 +147,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaEnds,
     logReport,
     incompleteReplicas,
+    fullReplicas,
     close() {
       replicas.close();
       isrChanges.close();

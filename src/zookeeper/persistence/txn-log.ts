@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
-import { errorMessage } from '../../base/error-message.ts';
+import { NO_SPACE_REMEDY } from '../../base/disk-reserve.ts';
+import { errorCodeText, errorMessage } from '../../base/error-message.ts';
 import { hex } from '../../base/hex.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { DiskFile } from '../../env/disk.ts';
@@ -347,9 +348,10 @@ export class TxnLog {
 
   private fail(cause: unknown, waiters: readonly Waiter[]): void {
     const reason = errorMessage(cause);
+    const remedy = errorCodeText(cause) === 'ENOSPC' ? NO_SPACE_REMEDY : 'Free or repair the disk';
     this.failure ??= new PersistenceError(
       `cannot write the transaction log in ${this.options.directory}: ${reason}. ` +
-        `${isOutOfDescriptors(cause) ? DESCRIPTOR_REMEDY : 'Free or repair the disk'}, then restart the server`,
+        `${isOutOfDescriptors(cause) ? DESCRIPTOR_REMEDY : remedy}, then restart the server`,
       { cause },
     );
     const all = [...waiters, ...this.waiters];

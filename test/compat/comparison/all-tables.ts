@@ -6,6 +6,7 @@ import type { Table } from './table.ts';
 /** A table loads servers and the simulation, which most scenarios do not need. */
 export const TABLES: Readonly<Record<string, () => Promise<Table>>> = {
   clients: async () => (await import('./clients/table.ts')).clientsTable,
+  disk: async () => (await import('./disk/table.ts')).diskTable,
   files: async () => (await import('./files/table.ts')).filesTable,
   streams: async () => (await import('./streams/table.ts')).streamsTable,
   zookeeper: async () => (await import('./zookeeper/table.ts')).zooKeeperTable,

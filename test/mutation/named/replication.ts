@@ -118,7 +118,7 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
   {
     name: 'noticesDeletedLogs',
     edits: [
-      { file: 'src/kafka/log/log-tasks.ts', from: 'ports.checkForDeletedLogs()', to: 'undefined' },
+      { file: 'src/kafka/log/log-tasks.ts', from: 'ports.checkDirectories()', to: 'undefined' },
       { file: 'src/kafka/log/offset-checkpoint.ts', from: 'beforeReplace !== undefined', to: 'false' },
     ],
     simulation: {

@@ -1,7 +1,14 @@
 import { addressOf } from '../../../base/address.ts';
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import { findLowSpace } from '../../../clients/kafka/admin/low-space.ts';
 import { problemOf } from '../../../clients/kafka/admin/partition-problem.ts';
-import type { Overview, overviewCalls, Reachability, TroubledPartition } from '../../api/overview.ts';
+import type {
+  LowDisk,
+  Overview,
+  overviewCalls,
+  Reachability,
+  TroubledPartition,
+} from '../../api/overview.ts';
 import type { Clusters } from '../common/clusters.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { brokerHandlers } from './overview-broker.ts';
@@ -10,6 +17,7 @@ import { ThroughputSampler } from './overview-throughput.ts';
 import { zooKeeperHandlers } from './overview-zookeeper.ts';
 
 const MAX_TROUBLED = 50;
+const DISKS_TIMEOUT_MS = 3000;
 
 export function overviewHandlers(deps: AreaDependencies): Handlers<typeof overviewCalls> {
   const { env, clusters, closing } = deps;
@@ -17,6 +25,7 @@ export function overviewHandlers(deps: AreaDependencies): Handlers<typeof overvi
   return {
     overview: (_, signal) => overviewOf(clusters.admin(), signal),
     reachability: (_, signal) => reachabilityOf(clusters, signal),
+    lowDisks: (_, signal) => lowDisksOf(clusters.admin(), signal),
     // All viewers share a sample, so one page's disconnect must not abort it.
     throughput: () => sampler.read(clusters.admin(), closing),
     ...zooKeeperHandlers(deps),
@@ -66,6 +75,15 @@ async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> 
     troubled: [...offline, ...underReplicated].slice(0, MAX_TROUBLED),
     raft,
   };
+}
+
+async function lowDisksOf(admin: Admin, signal: AbortSignal): Promise<LowDisk[]> {
+  const { brokers } = await admin.describeCluster({ signal });
+  const found = brokers.map(async ({ id: brokerId }) => {
+    const directories = await findLowSpace(admin, brokerId, { signal, timeoutMs: DISKS_TIMEOUT_MS });
+    return directories.map((directory) => ({ brokerId, ...directory }));
+  });
+  return (await Promise.all(found)).flat();
 }
 
 /** A separate call, so that the overview does not wait for an unresponsive broker. */

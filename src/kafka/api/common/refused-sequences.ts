@@ -22,6 +22,13 @@ interface SentBatch {
   readonly isKnown: boolean;
 }
 
+interface Refusal {
+  readonly sequence: number;
+  readonly untilMs: number;
+  /** For a batch that only a full disk can refuse, which is decided at its append: the disk's refusals before it. */
+  readonly diskRefusals: number | undefined;
+}
+
 /**
  * Keeps an idempotent producer's batches in order while a partition becomes writable, as after auto-creation. A log
  * accepts any sequence from a producer that it does not know. If it accepted the second batch after the first was
@@ -30,7 +37,7 @@ interface SentBatch {
 export class RefusedSequences {
   private readonly replicas: Pick<ReplicaManager, 'lookup'>;
   /** The lowest refused sequence by connection, producer and partition, with the oldest refusal first. */
-  private readonly refusals = new Map<string, { sequence: number; untilMs: number }>();
+  private readonly refusals = new Map<string, Refusal>();
   private lastUntilMs = 0;
 
   constructor(replicas: Pick<ReplicaManager, 'lookup'>) {
@@ -51,7 +58,9 @@ export class RefusedSequences {
     const partition = isRefused(found) ? undefined : found;
     const leader = batch.isKnown ? partition?.leadership : undefined;
     const isWritable = leader !== undefined && !(batch.acks === -1 && leader.isUnderMinIsr);
-    if (isWritable && refusals.size === 0) return false;
+    const space = partition?.localLog?.space;
+    const mayBeRefused = !isWritable || space?.isLow === true;
+    if (!mayBeRefused && refusals.size === 0) return false;
 
     const producerId = readBigInt64(records, BatchField.producerId);
     // The log checks the sequences of a producer that it knows.
@@ -60,15 +69,16 @@ export class RefusedSequences {
     const key = `${connection.id} ${producerId} ${epoch} ${batch.partition} ${topicKey}`;
     const refused = refusals.get(key);
     if (refused !== undefined && receivedMs < refused.untilMs && sequence > refused.sequence)
-      return isWritable;
+      return isWritable && (refused.diskRefusals === undefined || refused.diskRefusals !== space?.refusals);
     refusals.delete(key);
-    if (!isWritable) this.remember(key, sequence, receivedMs + RETRY_WAIT_MS);
+    const diskRefusals = isWritable ? space?.refusals : undefined;
+    if (mayBeRefused) this.remember(key, { sequence, untilMs: receivedMs + RETRY_WAIT_MS, diskRefusals });
     return false;
   }
 
-  private remember(key: string, sequence: number, untilMs: number): void {
-    this.refusals.set(key, { sequence, untilMs });
-    this.lastUntilMs = Math.max(this.lastUntilMs, untilMs);
+  private remember(key: string, refusal: Refusal): void {
+    this.refusals.set(key, refusal);
+    this.lastUntilMs = Math.max(this.lastUntilMs, refusal.untilMs);
     if (this.refusals.size <= MAX_REFUSALS) return;
     const [oldest] = this.refusals.keys();
     if (oldest !== undefined) this.refusals.delete(oldest);

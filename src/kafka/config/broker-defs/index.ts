@@ -38,6 +38,7 @@ type OptionalKey =
   | 'streamkeeperKafkaVersion'
   | 'streamkeeperQueuedMaxProduceBytes'
   | 'streamkeeperReplicaRecoveryWaitMs'
+  | 'streamkeeperDiskReserveBytes'
   | 'streamkeeperValidationMaxThreads';
 
 /** The parsed values, with keys in camel case. */

@@ -12,6 +12,11 @@ export const ownDefs = {
     valid: oneOf('3.9', '4.3'),
     doc: "The Kafka release whose client API versions the broker advertises. Do not use 4.3 in a cluster with Apache's brokers.",
   }),
+  'streamkeeper.disk.reserve.bytes': long(null, {
+    valid: atLeast(0),
+    update: 'cluster-wide',
+    doc: "Producers are refused while a log directory's volume has less free space than this. 0 disables the reserve. The default is an eighth of the volume, between 4 and 64 MiB.",
+  }),
   'streamkeeper.kafka.version': string(null, {
     valid: oneOf('4.3'),
     doc: "Follows the API versions, defaults, validation and error codes of this Kafka release. Do not use it in a cluster with Apache's brokers.",

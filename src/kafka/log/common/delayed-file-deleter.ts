@@ -65,13 +65,18 @@ export class DelayedFileDeleter {
     this.waiting.set(begin, this.env.timers.after(delayMs, begin));
   }
 
-  /** Runs the scheduled deletions now, at shutdown. What remains after {@link FINISH_MS} is left for the next start. */
-  async finish(): Promise<void> {
-    this.deadlineMs = this.env.clock.monotonicMs() + FINISH_MS;
+  /** Starts the scheduled deletions now. */
+  skipDelays(): void {
     for (const [begin, timer] of [...this.waiting]) {
       timer.cancel();
       begin();
     }
+  }
+
+  /** Runs the scheduled deletions now, at shutdown. What remains after {@link FINISH_MS} is left for the next start. */
+  async finish(): Promise<void> {
+    this.deadlineMs = this.env.clock.monotonicMs() + FINISH_MS;
+    this.skipDelays();
     await Promise.all(this.queues.values());
   }
 

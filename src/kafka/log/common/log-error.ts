@@ -1,3 +1,4 @@
+import { NO_SPACE_REMEDY } from '../../../base/disk-reserve.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
 import { isError } from '../../../base/realm.ts';
@@ -47,8 +48,9 @@ export function isMissing(error: unknown): boolean {
   return isDiskError(error) && error.code === 'ENOENT';
 }
 
-/** The message of a disk error, plus the remedy if the process is out of file descriptors. */
+/** The message of a disk error, plus the remedy if the disk is full or the process is out of file descriptors. */
 export function describeDiskError(error: Error): string {
+  if (isDiskError(error) && error.code === 'ENOSPC') return `${error.message}. ${NO_SPACE_REMEDY}`;
   if (!isOutOfDescriptors(error)) return error.message;
   return `${error.message}: raise the limit of open files (ulimit -n) above the number of segments and connections`;
 }

@@ -1,4 +1,7 @@
 import type { Log } from '../../../env/log.ts';
+import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { DiskSpace, WriteKind } from '../common/disk-space.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import { damageAsLogError } from '../common/log-error.ts';
 import type { AppendInfo, AppendOrigin } from '../common/log-types.ts';
@@ -19,6 +22,8 @@ import {
 import type { LogOffsets } from './log-offsets.ts';
 
 export interface LogAppenderDependencies {
+  readonly topicPartition: TopicPartition;
+  readonly space: DiskSpace;
   readonly local: LocalLog;
   readonly offsets: LogOffsets;
   readonly producers: ProducerStateManager;
@@ -49,6 +54,7 @@ export class LogAppender {
     checkSize(analyzed, origin, local.config.segmentBytes);
     deps.checkOpen();
     failures.check(local.logDir);
+    this.checkSpace(analyzed, origin);
     try {
       if (deps.epochs()?.appended(analyzed.batches) === true)
         deps.log.warn(
@@ -67,6 +73,21 @@ export class LogAppender {
     }
   }
 
+  /** Precedes the check of sequences: after a refused batch, the next is out of order, which is fatal to some producers. */
+  private checkSpace({ batches, records }: AnalyzedAppend, origin: AppendOrigin): void {
+    const { space, producers, topicPartition } = this.deps;
+    let kind: WriteKind = origin === 'client' ? 'client' : 'copy';
+    if (space.hasRoom(kind, records.length)) return;
+    if (origin === 'client') {
+      const isStored = batches.some(({ producerId, producerEpoch, baseSequence, lastSequence }) =>
+        producers.entry(producerId)?.findDuplicate(producerEpoch, baseSequence, lastSequence),
+      );
+      if (isStored) return;
+    } else if (isInternalTopic(topicPartition.topic) || batches.every(({ isControl }) => isControl))
+      kind = 'internal';
+    if (!space.hasRoom(kind, records.length)) throw space.refuse(kind, topicPartition);
+  }
+
   private write(analyzed: AnalyzedAppend): void {
     const { local, producers, hotTail, verifications, offsets } = this.deps;
     const { records, batches, lastOffset, firstOffset, lastOffsetOfFirstBatch } = analyzed;
@@ -83,6 +104,7 @@ export class LogAppender {
     verifications.appended(batches);
     producers.appended(lastOffset + 1, records.length);
     offsets.producersChanged();
+    this.deps.space.wrote(records.length, local.writes);
   }
 
   /** Precedes the marker's write, so that if no file descriptor is free, the whole append fails and can be retried. */

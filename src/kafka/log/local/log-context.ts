@@ -3,6 +3,7 @@ import type { Summary } from '../../../base/summary.ts';
 import type { Env } from '../../../env/env.ts';
 import type { DelayedFileDeleter } from '../common/delayed-file-deleter.ts';
 import type { DescriptorRetry } from '../common/descriptor-retry.ts';
+import type { DiskSpace } from '../common/disk-space.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import type { HotTailBudget } from './hot-tail.ts';
 
@@ -13,6 +14,7 @@ export interface LogContext {
   readonly patience: DescriptorRetry;
   readonly hotTails: HotTailBudget;
   readonly removals: DelayedFileDeleter;
+  readonly spaceOf: (logDir: string) => DiskSpace;
   readonly flushMs: Summary;
   /** Limits the concurrent writes of topic ids in a log directory. */
   readonly topicIdWrites: (logDir: string) => ConcurrencyLimiter;

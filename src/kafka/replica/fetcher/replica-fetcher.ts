@@ -17,6 +17,7 @@ import {
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import { DiskFullError } from '../../log/common/disk-space.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import { ListOffsetsTimestamp } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
@@ -581,7 +582,9 @@ export class ReplicaFetcher {
 
   private failed(entry: Entry, error: unknown): void {
     if (!(error instanceof LogError)) throw error;
-    this.env.log.error(`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
+    // A full disk is logged once, not for each partition and attempt.
+    const level = error instanceof DiskFullError ? 'debug' : 'error';
+    this.env.log[level](`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
     this.resetPosition(entry);
   }
 

@@ -1,6 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import { DiskFullError } from '../../log/common/disk-space.ts';
 import type {
   AppendInfo,
   AppendOrigin,
@@ -41,6 +42,11 @@ export interface Refused {
 
 export function isRefused(value: object): value is Refused {
   return typeof (value as Partial<Refused>).error === 'number';
+}
+
+interface LeaderOffsets {
+  readonly highWatermark: number;
+  readonly logStartOffset: number;
 }
 
 interface AckStatus {
@@ -255,8 +261,8 @@ export class Partition {
     if (log === undefined) return undefined;
     if (this.truncationCheckpoint !== undefined) return this.truncationCheckpoint.then(() => true);
     const flushed = this.flushes.due(log);
-    if (flushed !== undefined || log.writes.isSettled) return flushed;
-    return this.written(log);
+    if (flushed !== undefined) return flushed;
+    return log.writes.isSettled ? log.space.dueMeasurement()?.then(() => true) : this.written(log);
   }
 
   /** Waits for pending writes, following the log if it moves to another directory. */
@@ -354,18 +360,26 @@ export class Partition {
    * decreases: records committed under an earlier leader stay committed. Throws like
    * {@link appendReplicated}.
    */
-  appendFetched(
-    records: Buffer,
-    leader: { readonly highWatermark: number; readonly logStartOffset: number },
-    leaderEpoch: number,
-  ): AppendInfo {
+  appendFetched(records: Buffer, leader: LeaderOffsets, leaderEpoch: number): AppendInfo {
     const { log } = this;
     assert(log !== undefined && !this.isLeader, 'only a follower with a log takes records from its leader');
     const before = log.logEndOffset;
-    const info = appendReplicated(log, records, leaderEpoch);
+    let info: AppendInfo;
+    try {
+      info = appendReplicated(log, records, leaderEpoch);
+    } catch (error) {
+      // The leader's log start may free the space.
+      if (error instanceof DiskFullError) this.adoptOffsets(log, leader);
+      throw error;
+    }
     this.context.counts.replicationBytesIn += records.length;
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
     if (info.firstOffset >= 0 && info.firstOffset < before) this.onTruncated(log);
+    this.adoptOffsets(log, leader);
+    return info;
+  }
+
+  private adoptOffsets(log: UnifiedLog, leader: LeaderOffsets): void {
     const known = Math.min(leader.highWatermark, log.logEndOffset);
     if (log.highWatermark < known && log.maybeIncrementHighWatermark(offsetOnly(known)) !== undefined) {
       this.listener.highWatermarkMoved(this);
@@ -373,7 +387,6 @@ export class Partition {
     const logStart = Math.min(leader.logStartOffset, log.highWatermark);
     if (logStart > log.replicatedStartOffset)
       log.maybeIncrementLogStartOffset(logStart, "the leader's log start offset increased");
-    return info;
   }
 
   /**

@@ -37,6 +37,11 @@ export function* logMetrics(logs: LogManager, nowMs: number): Iterable<MetricFam
     'Whether a log directory has failed.',
     each([...live, ...offline], ofDirectory, (path) => offline.includes(path)),
   );
+  yield gauge(
+    'streamkeeper_log_directory_full',
+    'Whether a log directory refuses producers, because only its reserve is free.',
+    each(live, ofDirectory, (path) => logs.space.of(path).isFull),
+  );
   yield* cleanerMetrics(logs, nowMs);
 }
 

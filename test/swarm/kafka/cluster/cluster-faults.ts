@@ -17,6 +17,7 @@ import {
   stalledDisks,
   unwritableDirectories,
 } from '../../faults.ts';
+import { disksAtReserve } from './disk-reserve.ts';
 import { chosenBrokerFailures, depositions, logDirFailures, restarts, sessionCuts } from './faults.ts';
 import { type Brokers, ZK_DATA_DIR, type ZooKeeperServers } from './servers.ts';
 import type { Durability } from './shape.ts';
@@ -74,6 +75,10 @@ export function clusterFaults(parts: {
     brokenConnections(sim, names),
     slowDisks(hosts),
     fullDisks(hosts),
+    ...disksAtReserve(
+      sim,
+      brokers.map(({ host }) => host),
+    ),
     clockJumps(hosts),
     endsWithinDiskCalls(brokers, mayLosePower ? losesPower : undefined),
     endsWithinDiskCalls(zooKeepers, () => {}),

@@ -14,6 +14,7 @@ import { AppliedTxns } from '../../zookeeper/applied-txns.ts';
 import { ServerWatch } from '../../zookeeper/server-watch.ts';
 import { ensembleConfig, STANDALONE } from '../../zookeeper/topology.ts';
 import { RecoveryPointWatch } from '../recovery-point-watch.ts';
+import { reserveSettings } from './disk-reserve.ts';
 import type { ClusterObservation } from './observation.ts';
 import type { PartitionNames } from './partition-names.ts';
 import { ReplicaTap } from './replica-tap.ts';
@@ -222,6 +223,7 @@ export class Brokers {
       'broker.id': String(id),
       listeners: `PLAINTEXT://broker${id}:${BROKER_PORT}`,
       'log.dirs': this.logDirs.join(','),
+      ...reserveSettings(this.parts.sim),
       'zookeeper.connect': zooKeepers.join(','),
       'zookeeper.session.timeout.ms': String(shape.sessionTimeoutMs),
       'zookeeper.connection.timeout.ms': '20000',

@@ -13,6 +13,7 @@ import { Facts, Heading } from '../../ui/layout.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
+import { LowDisks } from './low-disks.tsx';
 import { Keepers, Raft } from './quorums.tsx';
 import { t } from './texts.ts';
 import { ZnodeLink } from './znode-link.tsx';
@@ -102,6 +103,7 @@ function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }
           {t.notResponding(unreachable.map((each) => `${t.broker} ${each}`).join(', '))}
         </p>
       )}
+      <LowDisks />
       <div class="cards">
         <Chart title={t.recordsIn} points={points('recordsPerSecond')} format={count} />
         <Chart title={t.bytesIn} points={points('bytesPerSecond')} format={bytes} isBytes />

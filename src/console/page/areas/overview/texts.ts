@@ -12,6 +12,15 @@ export const t = texts({
     (ids: string) => `Offline, with replicas assigned: ${ids}`,
     (ids: string) => `持有副本但未在服务：${ids}`,
   ],
+  lowSpace: [
+    (id: number, free: string) => `Broker ${id} has only ${free} of disk space left:`,
+    (id: number, free: string) => `Broker ${id} 的磁盘空间仅剩 ${free}：`,
+  ],
+  largestTopics: ['Largest topics:', '最大的主题：'],
+  freeSpace: [
+    'A full disk stops producers. Add space, or delete a topic:',
+    '磁盘写满后，生产者将无法写入。请扩容，或删除主题：',
+  ],
   notResponding: [
     (ids: string) => `Registered, but not responding: ${ids}`,
     (ids: string) => `已注册但没有响应：${ids}`,

@@ -1,0 +1,55 @@
+import { sizeText } from './size.ts';
+
+const MIB = 1024 * 1024;
+/** A smaller volume has no room for a useful reserve, and its size is more likely to be a placeholder. */
+const MIN_VOLUME_BYTES = 12 * MIB;
+const LISTED_TOPICS = 3;
+
+export const RESERVE_SETTING = 'streamkeeper.disk.reserve.bytes';
+
+export const LOW_SPACE_REMEDY =
+  'add space, or free it with "streamkeeper topic delete TOPIC" or "streamkeeper topic trim TOPIC --before -1"';
+
+/** For a server that has met ENOSPC. With this much, it starts and can delete a topic. */
+export const NO_SPACE_REMEDY =
+  'Free at least 8 MiB on the volume (removing segment files or transaction logs loses records)';
+
+/** The free space that producers may not use. `setting` is the value of {@link RESERVE_SETTING}. */
+export function reserveBytesOf(totalBytes: number, setting: number | undefined): number {
+  if (setting !== undefined) return setting;
+  return totalBytes < MIN_VOLUME_BYTES ? 0 : Math.min(64 * MIB, Math.max(4 * MIB, totalBytes / 8));
+}
+
+/** The free space below which users are warned. A percentage alone would include large volumes with gigabytes left. */
+export function lowSpaceBytesOf(totalBytes: number, setting: number | undefined): number {
+  return Math.max(1.5 * reserveBytesOf(totalBytes, setting), Math.min(totalBytes / 5, 512 * MIB));
+}
+
+export interface TopicSize {
+  readonly topic: string;
+  readonly sizeBytes: number;
+}
+
+/** Sums the sizes of replicas by topic, and returns the largest few. */
+export function largestTopics(replicas: readonly TopicSize[]): TopicSize[] {
+  const sizes = new Map<string, number>();
+  for (const { topic, sizeBytes } of replicas) sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes);
+  return Array.from(sizes, ([topic, sizeBytes]) => ({ topic, sizeBytes }))
+    .filter(({ sizeBytes }) => sizeBytes > 0)
+    .sort((a, b) => b.sizeBytes - a.sizeBytes)
+    .slice(0, LISTED_TOPICS);
+}
+
+export interface LowSpace {
+  readonly path: string;
+  readonly freeBytes: number;
+  readonly reserveBytes: number;
+  readonly topics: readonly TopicSize[];
+}
+
+export function lowSpaceText({ path, freeBytes, reserveBytes, topics }: LowSpace): string {
+  const limit =
+    reserveBytes > 0 ? `, and Streamkeeper refuses producers below ${sizeText(reserveBytes)}` : '';
+  const sizes = topics.map(({ topic, sizeBytes }) => `${topic} (${sizeText(sizeBytes)})`).join(', ');
+  return `log directory ${path} has ${sizeText(freeBytes)} free${limit}; largest topics: ${sizes || 'none'}`;
+}

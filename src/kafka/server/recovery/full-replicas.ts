@@ -1,0 +1,196 @@
+import { CoalescedTask } from '../../../base/coalesced-task.ts';
+import { reserveBytesOf } from '../../../base/disk-reserve.ts';
+import type { Volume } from '../../../env/disk.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import type { ReplicaEnds } from '../../inter-broker/replica-ends.ts';
+import type { UnifiedLog } from '../../log/unified-log.ts';
+import type { PartitionImage } from '../../metadata/cluster-image.ts';
+import type { LeaderAndIsrPartition } from '../../metadata/controller-commands.ts';
+import type { IncompleteReplicasDependencies } from './incomplete-replicas.ts';
+
+const CHECK_INTERVAL_MS = 1000;
+const QUERY_TIMEOUT_MS = 1000;
+/** Long enough for the next leader to resign too, if it is also full, without this one being elected again. */
+const OFFLINE_MS = 5000;
+/** A replica has room above this multiple of its reserve. Disks that fill together differ by less. */
+const ROOM_FACTOR = 1.5;
+
+interface FullReplicasDependencies extends Omit<IncompleteReplicasDependencies, 'replicaEnds'> {
+  readonly replicaEnds: Pick<ReplicaEnds, 'volumesOf'>;
+  /** The current `streamkeeper.disk.reserve.bytes`. */
+  readonly setting: () => number | undefined;
+  /** Whether a replica leads or follows. */
+  readonly hasRole: (partition: TopicPartition) => boolean;
+}
+
+interface Resigned {
+  readonly log: UnifiedLog;
+  /** While offline, it fails LeaderAndIsr, so that any controller, Apache's too, removes it from the ISR. */
+  phase: 'offline' | 'returning';
+  /** When the controller was last asked for its role. */
+  askedMs: number;
+}
+
+/**
+ * Takes replicas on a full disk out of the ISR where they would hold up writes: a leader if another in-sync replica has
+ * room, and a follower that cannot store what it fetches. They soon return as followers, because an offline replica
+ * can be neither trimmed nor deleted.
+ */
+export class FullReplicas {
+  private readonly deps: FullReplicasDependencies;
+  private readonly resigned = new Map<string, Resigned>();
+  /** The partitions with a refused write in this check interval, and in the one before. */
+  private refused = new Set<string>();
+  private refusedBefore = new Set<string>();
+  private readonly checks = new CoalescedTask(() => this.check());
+  private stopChecking: (() => void) | undefined;
+  private isClosed = false;
+
+  constructor(deps: FullReplicasDependencies) {
+    this.deps = deps;
+    deps.logs.space.onFull = (partition) => {
+      if (partition !== undefined) {
+        const key = topicPartitionKey(partition);
+        const isKnown = this.refused.has(key) || this.refusedBefore.has(key);
+        this.refused.add(key);
+        if (isKnown && this.stopChecking !== undefined) return;
+      }
+      this.checkSoon();
+    };
+    if (this.isAnyFull) this.checkSoon();
+  }
+
+  /** The result for a replica that must not take this role. Undefined if it may. */
+  withheld(state: LeaderAndIsrPartition): ErrorCode | undefined {
+    const replica = this.resigned.get(topicPartitionKey(state));
+    if (replica?.phase !== 'offline') return undefined;
+    if (!replica.log.isClosed && this.othersInSync(state).length > 0) return ErrorCode.KAFKA_STORAGE_ERROR;
+    replica.phase = 'returning';
+    return undefined;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.stopChecking?.();
+  }
+
+  private get isAnyFull(): boolean {
+    const { logs } = this.deps;
+    return logs.liveLogDirs.some((logDir) => logs.space.of(logDir).isFull);
+  }
+
+  private stateOf({ topicPartition: { topic, partition } }: UnifiedLog): PartitionImage | undefined {
+    return this.deps.metadata.image.partition(topic, partition);
+  }
+
+  private othersInSync(state: Pick<PartitionImage, 'leader' | 'isr'> | undefined): number[] {
+    return state === undefined || state.leader < 0 ? [] : state.isr.filter((id) => id !== this.deps.brokerId);
+  }
+
+  private checkSoon(): void {
+    const { env, metadata } = this.deps;
+    if (this.isClosed) return;
+    this.checks.run().catch((error: unknown) => {
+      env.log.error('cannot take the replicas on a full disk out of the ISR; retrying', { error });
+    });
+    if (this.stopChecking !== undefined) return;
+    const timer = env.timers.every(CHECK_INTERVAL_MS, () => {
+      this.refusedBefore = this.refused;
+      this.refused = new Set();
+      this.checkSoon();
+    });
+    const stopListening = metadata.listen(() => this.checkSoon());
+    this.stopChecking = () => {
+      timer.cancel();
+      stopListening();
+      this.stopChecking = undefined;
+    };
+  }
+
+  private async check(): Promise<void> {
+    const { logs, brokerId, askController, hasRole } = this.deps;
+    if (this.isClosed) return;
+    if ([...this.resigned.values()].filter((replica) => this.advance(replica)).length > 0) askController();
+    const inSync = [...logs.allLogs()].filter(
+      (log) =>
+        this.lacksRoom(log) && hasRole(log.topicPartition) && this.stateOf(log)?.isr.includes(brokerId),
+    );
+    const leads = (log: UnifiedLog): boolean => this.stateOf(log)?.leader === brokerId;
+    this.resign(inSync.filter((log) => !leads(log)));
+    this.resign(await this.replaceable(inSync.filter(leads)));
+    if (!this.isAnyFull && this.resigned.size + this.refused.size + this.refusedBefore.size === 0)
+      this.stopChecking?.();
+  }
+
+  private wasRefused({ topicPartition }: UnifiedLog): boolean {
+    const key = topicPartitionKey(topicPartition);
+    return this.refused.has(key) || this.refusedBefore.has(key);
+  }
+
+  private lacksRoom(log: UnifiedLog): boolean {
+    const { space, topicPartition } = log;
+    const leads = this.stateOf(log)?.leader === this.deps.brokerId;
+    if (leads && !isInternalTopic(topicPartition.topic)) return space.isFull;
+    return this.wasRefused(log) && !space.hasRoom('copy', 0);
+  }
+
+  /** The leaders that have an in-sync follower with room. */
+  private async replaceable(leaders: readonly UnifiedLog[]): Promise<UnifiedLog[]> {
+    const queries = leaders.map((log) => ({
+      ...log.topicPartition,
+      brokerIds: this.othersInSync(this.stateOf(log)),
+    }));
+    const volumes = await this.deps.replicaEnds.volumesOf(queries, QUERY_TIMEOUT_MS);
+    // A follower whose space is unknown is tried only if a producer is waiting.
+    const found = leaders.filter((log, index) =>
+      volumes[index]?.some((volume) => this.hasRoom(volume) ?? this.wasRefused(log)),
+    );
+    // The deletion that has made room there may have done so here too.
+    await Promise.all(found.map(({ space }) => space.measure()));
+    return found.filter((log) => this.lacksRoom(log));
+  }
+
+  private hasRoom({ totalBytes, usableBytes }: Volume): boolean | undefined {
+    if (totalBytes <= 0 || usableBytes <= 0) return undefined;
+    return usableBytes > ROOM_FACTOR * reserveBytesOf(totalBytes, this.deps.setting());
+  }
+
+  private resign(candidates: readonly UnifiedLog[]): void {
+    const { env, resign, askController } = this.deps;
+    const logs = candidates.filter((log) => !log.isClosed && this.othersInSync(this.stateOf(log)).length > 0);
+    if (this.isClosed || logs.length === 0) return;
+    for (const log of logs) {
+      const key = topicPartitionKey(log.topicPartition);
+      env.log.warn(`${key} leaves the ISR, because the disk of ${log.logDir} is full`);
+      this.resigned.set(key, { log, phase: 'offline', askedMs: env.clock.monotonicMs() });
+      resign(log.topicPartition);
+    }
+    askController();
+  }
+
+  /** Returns whether the controller must resend the replica's role. */
+  private advance(replica: Resigned): boolean {
+    const { env, brokerId, hasRole } = this.deps;
+    const { log } = replica;
+    const state = this.stateOf(log);
+    const nowMs = env.clock.monotonicMs();
+    const isDue = nowMs >= replica.askedMs + OFFLINE_MS;
+    if (replica.phase === 'offline') {
+      const hasLeft = state?.isr.includes(brokerId) !== true;
+      const isNeeded = this.othersInSync(state).length === 0;
+      if (isNeeded || (hasLeft && (isDue || !log.space.isFull))) replica.phase = 'returning';
+      else if (!isDue) return false;
+    } else {
+      // A controller that handles the failure late stops the replica again.
+      if (!isDue) return false;
+      const isDone = log.isClosed || hasRole(log.topicPartition);
+      if (isDone || state?.replicas.includes(brokerId) !== true)
+        this.resigned.delete(topicPartitionKey(log.topicPartition));
+      if (isDone) return false;
+    }
+    replica.askedMs = nowMs;
+    return true;
+  }
+}

@@ -1,0 +1,66 @@
+import type { Volume } from '../../../../src/env/disk.ts';
+import { namesOf } from '../table.ts';
+
+export const MIB = 2 ** 20;
+const TIB = 2 ** 40;
+
+/** `limited` are the brokers with the cell's volume. A shared volume also holds ZooKeeper's files. Broker 1 leads. */
+export const CLUSTERS = {
+  'one broker with ZooKeeper': { ids: [1], limited: [1], isShared: true },
+  'three on one volume': { ids: [1, 2, 3], limited: [1, 2, 3], isShared: true },
+  'the leader of three': { ids: [1, 2, 3], limited: [1], isShared: false },
+  'a follower of three': { ids: [1, 2, 3], limited: [3], isShared: false },
+  'two of three': { ids: [1, 2, 3], limited: [1, 2], isShared: false },
+  'all three': { ids: [1, 2, 3], limited: [1, 2, 3], isShared: false },
+};
+
+/** `mount` is the part that is on the cell's volume. */
+export const DIRECTORIES = {
+  one: { logDirs: '/kafka', mount: '/kafka' },
+  'two on one volume': { logDirs: '/kafka/a,/kafka/b', mount: '/kafka' },
+  'two on separate volumes': { logDirs: '/kafka/a,/kafka/b', mount: '/kafka/a' },
+};
+
+export interface VolumeKind {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  /** What the producer tries to write. */
+  readonly writtenBytes: number;
+  readonly report?: (volume: Volume) => Volume;
+}
+
+const AMPLE = { totalBytes: TIB, freeBytes: TIB / 100, writtenBytes: 4 * MIB };
+const SMALL = { totalBytes: 16 * MIB, freeBytes: 16 * MIB, writtenBytes: 20 * MIB };
+
+export const VOLUMES = {
+  '16 MB': SMALL,
+  '16 MB, with little data': { ...SMALL, writtenBytes: 2 * MIB },
+  '200 MB': { totalBytes: 200 * MIB, freeBytes: 36 * MIB, writtenBytes: 40 * MIB },
+  '1 TB': { totalBytes: TIB, freeBytes: 72 * MIB, writtenBytes: 76 * MIB },
+  '1 TB, 99 % full': AMPLE,
+  'no reported size': { ...AMPLE, report: () => ({ totalBytes: 0, usableBytes: 0 }) },
+  'always 0 reported free': { ...AMPLE, report: () => ({ totalBytes: TIB, usableBytes: 0 }) },
+  'always 1 MB reported free': { ...AMPLE, report: () => ({ totalBytes: TIB, usableBytes: MIB }) },
+  '16 MB, reported as 1 TB': { ...SMALL, report: () => ({ totalBytes: TIB, usableBytes: TIB }) },
+} satisfies Record<string, VolumeKind>;
+
+export const conditions = {
+  cluster: namesOf(CLUSTERS),
+  directories: namesOf(DIRECTORIES),
+  volume: namesOf(VOLUMES),
+  filled: [
+    'slowly',
+    'at full speed',
+    'at full speed with acks=1',
+    "by a follower's catch-up",
+    'by another program',
+    'by another program, to the last byte',
+  ],
+  freed: ['by deletion', 'by trim', 'by retention', 'by deletion after a restart'],
+} as const;
+
+export type DiskCell = { readonly [Name in keyof typeof conditions]: (typeof conditions)[Name][number] };
+
+export function fills({ volume }: DiskCell): boolean {
+  return VOLUMES[volume].writtenBytes > VOLUMES[volume].freeBytes;
+}

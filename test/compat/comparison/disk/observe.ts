@@ -1,0 +1,174 @@
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
+import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import type { ClusterSimulation, Servers } from '../../../support/kafka/cluster-simulation.ts';
+import { Fetch } from '../../../support/kafka/pairs.ts';
+import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
+import { importFrom, type Side } from '../table.ts';
+import { CLUSTERS, type DiskCell, fills, MIB, VOLUMES } from './conditions.ts';
+import { Site } from './site.ts';
+
+export type Observed = {
+  /** The producer that fills the disk is never stopped. */
+  readonly takesAllRecords: boolean;
+  /** Its longest pause, if it is never stopped. */
+  readonly longestWaitMs: number | undefined;
+  readonly reads: boolean;
+  readonly commits: boolean;
+  readonly endsTransaction: boolean;
+  readonly writesOtherTopic: boolean;
+  /** After the large topic's records are removed, within {@link TIMEOUT_MS}. */
+  readonly resumes: boolean;
+  readonly returnsToFullIsr: boolean;
+  readonly exits: number;
+  readonly warningWithoutCause: boolean;
+};
+
+const SERVER_MODULES = ['kafka/server/broker', 'kafka/config/broker-config', 'zookeeper/server/start'];
+const TIMEOUT_MS = 10_000;
+const VALUE = Buffer.alloc(MIB / 4);
+const LARGE = 'traces';
+const OTHER = 'orders';
+
+/** The clients and the operator of one cell. */
+class Users {
+  readonly admin: Admin;
+  private readonly cluster: ClusterSimulation;
+  private readonly bootstrapServers: string;
+
+  constructor(cluster: ClusterSimulation, ids: readonly number[]) {
+    this.cluster = cluster;
+    this.bootstrapServers = ids.map((id) => `broker-${id}:9092`).join();
+    this.admin = new Admin(cluster.sim.host('client').env, { bootstrapServers: this.bootstrapServers });
+  }
+
+  producer(options: { acks?: 1; transactionalId?: string; transactionTimeoutMs?: number } = {}): Producer {
+    const { cluster, bootstrapServers } = this;
+    const timeouts = { requestTimeoutMs: TIMEOUT_MS / 2, deliveryTimeoutMs: TIMEOUT_MS };
+    return new Producer(cluster.sim.host('client').env, { bootstrapServers, ...timeouts, ...options });
+  }
+
+  succeeds(call: PromiseLike<unknown>): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.cluster.sim.schedule(TIMEOUT_MS, 'a user gives up', () => resolve(false));
+      call.then(
+        () => resolve(true),
+        () => resolve(false),
+      );
+    });
+  }
+
+  writes(): Promise<boolean> {
+    return this.succeeds(this.producer().send({ topic: OTHER, value: 'an order' }));
+  }
+
+  /** Whether a read_committed consumer gets a record with this value. */
+  reads(value: string): Promise<boolean> {
+    const { cluster } = this;
+    const topics = [{ topic: OTHER, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MIB }] }];
+    const isRead = async (): Promise<boolean> => {
+      const leader = (await cluster.partitions(OTHER))[0]?.leader ?? -1;
+      if (!cluster.brokers.has(leader)) return false;
+      const request = { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics };
+      const { responses } = await cluster.ask(leader, Fetch, 11, request);
+      return responses[0]?.partitions[0]?.records?.includes(value) === true;
+    };
+    return this.succeeds(cluster.until('the record is read', isRead, TIMEOUT_MS));
+  }
+
+  /** Returns the longest pause, or undefined if a write has failed. */
+  async fill(bytes: number, { filled }: DiskCell): Promise<number | undefined> {
+    const { sim } = this.cluster;
+    const producer = this.producer(filled === 'at full speed with acks=1' ? { acks: 1 } : {});
+    const length = filled.startsWith('at full speed') ? 8 : 1;
+    let longestMs = 0;
+    for (let sent = 0; sent < bytes; sent += length * VALUE.length) {
+      const startedMs = sim.nowMs;
+      const sends = Array.from({ length }, () => producer.send({ topic: LARGE, value: VALUE }));
+      if (!(await this.succeeds(Promise.all(sends)))) return undefined;
+      longestMs = Math.max(longestMs, Math.round(sim.nowMs - startedMs));
+      if (filled === 'slowly') await sim.advance(200);
+    }
+    return longestMs;
+  }
+
+  free({ freed }: DiskCell): PromiseLike<unknown> {
+    const { admin } = this;
+    if (freed === 'by trim') return admin.deleteRecords([{ topic: LARGE, partition: 0, beforeOffset: -1 }]);
+    if (freed !== 'by retention') return admin.deleteTopics([LARGE]);
+    return admin.alterConfigs([{ type: 'TOPIC', name: LARGE, configs: { 'retention.ms': '1000' } }]);
+  }
+}
+
+async function fillDisks(site: Site, users: Users, cell: DiskCell): Promise<number | undefined> {
+  const { cluster, volumes } = site;
+  const { writtenBytes, freeBytes } = VOLUMES[cell.volume];
+  if (cell.filled.startsWith('by another program')) {
+    await users.fill(2 * MIB, cell);
+    for (const volume of volumes.values())
+      volume.leave(cell.filled === 'by another program' ? freeBytes / 5 : 0);
+    await cluster.sim.advance(6000);
+    return users.fill(writtenBytes / 4, cell);
+  }
+  if (cell.filled !== "by a follower's catch-up") return users.fill(writtenBytes, cell);
+  const [id = 1] = volumes.keys();
+  await cluster.stop(id);
+  const waitMs = await users.fill(writtenBytes, cell);
+  await site.start(id);
+  return waitMs;
+}
+
+async function play(site: Site, cell: DiskCell): Promise<Observed> {
+  const { cluster } = site;
+  const { ids, limited } = CLUSTERS[cell.cluster];
+  for (const id of ids) await site.start(id);
+  for (const topic of [LARGE, OTHER]) await cluster.createTopic(topic, [ids]);
+  const users = new Users(cluster, ids);
+  await users.writes();
+  const transactional = users.producer({ transactionalId: 'billing', transactionTimeoutMs: 600_000 });
+  await transactional.initTransactions();
+  transactional.beginTransaction();
+  await transactional.send({ topic: OTHER, value: 'an invoice' });
+  const commit = () =>
+    users.admin.alterConsumerGroupOffsets('shop', [{ topic: OTHER, partition: 0, offset: 1 }]);
+  // A single broker creates the offsets topic when its disk is full. Release 6 could not with two brokers of three.
+  if (ids.length > 1) await commit();
+
+  const longestWaitMs = await fillDisks(site, users, cell);
+  await cluster.sim.advance(6000);
+  const whileFull = {
+    takesAllRecords: longestWaitMs !== undefined,
+    longestWaitMs,
+    reads: await users.reads('an order'),
+    commits: await users.succeeds(commit()),
+    endsTransaction:
+      (await users.succeeds(transactional.commitTransaction())) && (await users.reads('an invoice')),
+    writesOtherTopic: await users.writes(),
+  };
+  for (const id of cell.freed === 'by deletion after a restart' ? limited : []) {
+    if (!(await users.succeeds(cluster.stop(id)))) cluster.kill(id);
+    await site.start(id);
+    await cluster.sim.advance(2000);
+  }
+  await users.succeeds(users.free(cell));
+  if (cell.filled.startsWith('by another program'))
+    for (const volume of site.volumes.values()) volume.foreignBytes = 0;
+  const isInSync = async () => (await cluster.partitions(OTHER))[0]?.isr.length === ids.length;
+  const hasWarned = cluster.sim.logLines.some(
+    ({ level, text }) => level !== 'debug' && /space is low|disk.* is full/.test(text),
+  );
+  return {
+    ...whileFull,
+    resumes: await users.writes(),
+    returnsToFullIsr: await users.succeeds(cluster.until('all replicas are in sync', isInSync, TIMEOUT_MS)),
+    exits: site.exits,
+    warningWithoutCause: hasWarned && !fills(cell),
+  };
+}
+
+export async function observe(cell: DiskCell, side: Side, seed: number): Promise<Observed> {
+  const modules = await Promise.all(SERVER_MODULES.map((path) => importFrom(side, `src/${path}.js`)));
+  const servers: Servers = Object.assign({}, ...modules);
+  const site = new Site(cell, servers, seed);
+  const restore = ignoreKilledProcesses();
+  return site.cluster.run(0, () => play(site, cell)).finally(restore);
+}

@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { checkDiskSpace } from '../../../src/cli/doctor/log-directories.ts';
+import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { overviewHandlers } from '../../../src/console/server/areas/overview.ts';
+import { Clusters } from '../../../src/console/server/common/clusters.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { keyedBatch } from '../../support/kafka/compaction.ts';
+import { Produce } from '../../support/kafka/pairs.ts';
+
+const RESERVE_BYTES = 100_000;
+const SETTING = 'streamkeeper.disk.reserve.bytes';
+const kafka = { bootstrapServers: 'broker-1:9092' };
+
+async function stage(cluster: ClusterSimulation, configs: Record<string, string>) {
+  const { sim } = cluster;
+  const ids = [...cluster.brokers.keys()];
+  await cluster.createTopic('traces', [ids], configs);
+  const clients = await Promise.all(ids.map((id) => cluster.connect(id)));
+  const state = async () => (await cluster.partitions('traces'))[0];
+  let keys = 0;
+  const produce = async (producer: { producerId?: bigint; baseSequence?: number } = {}) => {
+    const timestamp = Math.floor(sim.epochMs + sim.nowMs);
+    const records = keyedBatch({ records: [[`${keys++}`, 'x'.repeat(10_000)]], timestamp, ...producer });
+    const topicData = [{ name: 'traces', partitionData: [{ index: 0, records }] }];
+    const client = clients[((await state())?.leader ?? 0) - 1];
+    const response = await client?.call(Produce, 9, { acks: -1, timeoutMs: 2000, topicData });
+    return response?.responses[0]?.partitionResponses[0] ?? assert.fail('no leader');
+  };
+  return {
+    cluster,
+    admin: new Admin(sim.host('client').env, kafka),
+    state,
+    produce,
+    /** Another program leaves this much free on some brokers. */
+    async leave(bytes: number, on = ids, waitMs = 6000) {
+      for (const { disk } of on.map((id) => cluster.host(id)))
+        disk.faults.capacityBytes = disk.usedBytes() + bytes;
+      await sim.advance(waitMs);
+    },
+    /** Returns the first refusal of 30 writes. */
+    async fill() {
+      for (let count = 0; count < 30; count++) {
+        const result = await produce();
+        if (result.errorCode !== ErrorCode.NONE) return result;
+      }
+      return undefined;
+    },
+    logged: (pattern: RegExp) => sim.logLines.filter(({ text }) => pattern.test(text)).length,
+  };
+}
+
+function run(
+  brokers: number,
+  test: (parts: Awaited<ReturnType<typeof stage>>) => Promise<void>,
+  configs = {},
+) {
+  const settings = {
+    [SETTING]: `${RESERVE_BYTES}`,
+    'offsets.topic.num.partitions': '1',
+    'offsets.topic.replication.factor': `${brokers}`,
+    'log.cleaner.io.buffer.size': '20000',
+  };
+  return new ClusterSimulation(1, settings).run(brokers, async (cluster) =>
+    test(await stage(cluster, configs)),
+  );
+}
+
+it('equal disks refuse producers, stay in sync, take commits, and resume after a trim', () =>
+  run(3, async ({ cluster, admin, leave, fill, produce, state, logged }) => {
+    await leave(2 * RESERVE_BYTES);
+    const refusal = await fill();
+    assert.equal(refusal?.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    assert.match(refusal.errorMessage ?? '', /disk is full/);
+    await admin.alterConsumerGroupOffsets('shop', [{ topic: 'traces', partition: 0, offset: 1 }]);
+    await cluster.sim.advance(3000);
+    assert.equal(logged(/The disk is full.*largest topics: traces.*topic delete/), 3);
+    await admin.deleteRecords([{ topic: 'traces', partition: 0, beforeOffset: -1 }]);
+    await cluster.sim.advance(2500);
+    assert.equal((await produce()).errorCode, ErrorCode.NONE);
+    assert.equal((await state())?.isr.length, 3);
+  }));
+
+it('a full leader resigns for a replica with room, leaves the ISR as a follower, and its topic can be deleted', () =>
+  run(3, async ({ cluster, admin, leave, fill, state }) => {
+    await leave(RESERVE_BYTES - 1000, [1], 12_000);
+    assert.deepEqual([(await state())?.leader, (await state())?.isr.length], [2, 3]);
+    assert.equal(await fill(), undefined);
+    assert.deepEqual((await state())?.isr, [2, 3]);
+    await admin.deleteTopics(['traces']);
+    await cluster.sim.advance(3000);
+    const paths = Array.from(cluster.host(1).disk.tree.files('/kafka'), ([path]) => path);
+    assert.doesNotMatch(paths.join(), /traces/);
+  }));
+
+it("a full disk acknowledges the retry of a stored batch, and keeps a new producer's batches in order", () =>
+  run(1, async ({ leave, produce }) => {
+    const send = async (producerId: bigint, baseSequence: number) =>
+      (await produce({ producerId, baseSequence })).errorCode;
+    const { NONE, KAFKA_STORAGE_ERROR: FULL, NOT_LEADER_OR_FOLLOWER: OVERTAKING } = ErrorCode;
+    await send(1n, 0);
+    await leave(RESERVE_BYTES - 1000);
+    assert.deepEqual(
+      [await send(1n, 0), await send(1n, 1), await send(1n, 2), await send(2n, 0)],
+      [NONE, FULL, FULL, FULL],
+    );
+    await leave(10 * RESERVE_BYTES, [1], 1500);
+    assert.deepEqual([await send(2n, 1), await send(2n, 0), await send(2n, 1)], [OVERTAKING, NONE, NONE]);
+  }));
+
+it('the doctor and the console report low space, and the reserve can be turned off at run time', () =>
+  run(1, async ({ cluster, admin, leave, produce }) => {
+    await produce();
+    assert.deepEqual(await checkDiskSpace(admin, [1]), []);
+    await leave(RESERVE_BYTES - 1000);
+    const [finding] = await checkDiskSpace(admin, [1]);
+    assert.equal(finding?.verdict, 'warning');
+    assert.match(
+      finding.message,
+      /^broker 1: log directory \/kafka has .* below 97.7 KiB; largest topics: traces/,
+    );
+    const { env } = cluster.sim.host('console');
+    const options = { host: '127.0.0.1', port: 0, kafka };
+    const { signal } = new AbortController();
+    const handlers = overviewHandlers({
+      env,
+      options,
+      clusters: new Clusters(env, options),
+      closing: signal,
+    });
+    assert.equal((await handlers.lowDisks({}, signal))[0]?.topics[0]?.topic, 'traces');
+    await admin.alterConfigs([{ type: 'BROKER', name: '', configs: { [SETTING]: '0' } }]);
+    await cluster.sim.advance(1500);
+    assert.equal((await produce()).errorCode, ErrorCode.NONE);
+  }));
+
+it('a compaction whose copy does not fit is given up once, and runs when there is room', () =>
+  run(
+    1,
+    async ({ cluster, leave, fill, produce, logged }) => {
+      await fill();
+      await leave(1.3 * RESERVE_BYTES);
+      await cluster.sim.advance(45_000);
+      assert.deepEqual([logged(/is not compacted until/), logged(/^Cleaned/)], [1, 0]);
+      assert.equal((await produce()).errorCode, ErrorCode.NONE);
+      await leave(10 * RESERVE_BYTES, [1], 20_000);
+      assert.equal(logged(/^Cleaned/), 1);
+    },
+    { 'cleanup.policy': 'compact', 'segment.bytes': '250000' },
+  ));
