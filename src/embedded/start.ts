@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { addressOf } from '../base/address.ts';
+import { NO_SPACE_REMEDY } from '../base/disk-reserve.ts';
 import { errorCodeText } from '../base/error-message.ts';
 import { type OptionNames, warnOfUnknown } from '../base/unknown-options.ts';
 import type { ClusterOptions } from '../clients/kafka/cluster/cluster-options.ts';
@@ -365,7 +366,9 @@ function makeDirectory(env: Env, directory: string): void {
     env.disk.makeDirectory(directory);
   } catch (error) {
     throw new StartError(
-      `${directory} cannot be written (${errorCodeText(error)}): choose another with --data, or change its permissions`,
+      errorCodeText(error) === 'ENOSPC'
+        ? `${directory} cannot be written (ENOSPC). ${NO_SPACE_REMEDY}`
+        : `${directory} cannot be written (${errorCodeText(error)}): choose another with --data, or change its permissions`,
     );
   }
 }

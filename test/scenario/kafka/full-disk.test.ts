@@ -82,6 +82,17 @@ it('equal disks refuse producers, stay in sync, take commits, and resume after a
     assert.equal((await state())?.isr.length, 3);
   }));
 
+it('a trim frees the active segment of every replica, although a write follows at once', () =>
+  run(3, async ({ cluster, admin, leave, fill, produce }) => {
+    await fill();
+    await leave(1.4 * RESERVE_BYTES);
+    const trimmed = admin.deleteRecords([{ topic: 'traces', partition: 0, beforeOffset: -1 }]).settled();
+    await cluster.sim.advance(50);
+    await Promise.all([produce(), trimmed]);
+    await cluster.sim.advance(2500);
+    for (const id of [1, 2, 3]) assert.ok(cluster.host(id).disk.usedBytes() < RESERVE_BYTES, `broker ${id}`);
+  }));
+
 it('a full leader resigns for a replica with room, leaves the ISR as a follower, and its topic can be deleted', () =>
   run(3, async ({ cluster, admin, leave, fill, state }) => {
     await leave(RESERVE_BYTES - 1000, [1], 12_000);

@@ -114,11 +114,18 @@ export class LogAppender {
     failures.guardRepeatable(local.logDir, what, () => transactionIndex.create());
   }
 
+  /** Space is low, and all records are trimmed. One more record would keep the whole segment until it expires. */
+  get mustFreeActiveSegment(): boolean {
+    const { space, offsets, local } = this.deps;
+    return space.isLow && offsets.logStart === local.logEndOffset && local.segments.active.sizeBytes > 0;
+  }
+
   /** The active segment, after a roll if this append needs one. */
   private segmentFor({ records, maxTimestamp, lastOffset }: AnalyzedAppend): LogSegment {
     const { local } = this.deps;
     const { active } = local.segments;
-    if (!active.shouldRoll(local.config, records.length, maxTimestamp, lastOffset)) return active;
+    const isDue = active.shouldRoll(local.config, records.length, maxTimestamp, lastOffset);
+    if (!isDue && !this.mustFreeActiveSegment) return active;
     // Roll at the log end even if compaction removed the leader's next offsets, because recovery treats a gap
     // between segments as a lost tail. But a segment spans at most 2^31 offsets.
     return this.roll(Math.max(local.logEndOffset, lastOffset - 0x7fff_ffff));

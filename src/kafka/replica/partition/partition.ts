@@ -1,7 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
-import { DiskFullError } from '../../log/common/disk-space.ts';
 import type {
   AppendInfo,
   AppendOrigin,
@@ -364,14 +363,9 @@ export class Partition {
     const { log } = this;
     assert(log !== undefined && !this.isLeader, 'only a follower with a log takes records from its leader');
     const before = log.logEndOffset;
-    let info: AppendInfo;
-    try {
-      info = appendReplicated(log, records, leaderEpoch);
-    } catch (error) {
-      // The leader's log start may free the space.
-      if (error instanceof DiskFullError) this.adoptOffsets(log, leader);
-      throw error;
-    }
+    // A trim must free its space even if these records are refused, and before they join the trimmed segment.
+    if (log.space.isLow || !log.space.hasRoom('copy', records.length)) this.adoptOffsets(log, leader);
+    const info = appendReplicated(log, records, leaderEpoch);
     this.context.counts.replicationBytesIn += records.length;
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
     if (info.firstOffset >= 0 && info.firstOffset < before) this.onTruncated(log);
