@@ -1,3 +1,4 @@
+import { NO_SPACE_REMEDY } from '../../base/disk-reserve.ts';
 import { errorCodeText } from '../../base/error-message.ts';
 import { isError } from '../../base/realm.ts';
 import { handleHangup } from '../../env/node/hangup.ts';
@@ -40,7 +41,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   EMFILE: 'too many open files: raise the limit (ulimit -n)',
   ENAMETOOLONG: 'the path is too long: choose a shorter one',
   ENOENT: 'the path does not exist: check it',
-  ENOSPC: 'the disk is full: free some space, or choose another path',
+  ENOSPC: `the disk is full: free some space, or choose another path. If it holds a server's data: ${NO_SPACE_REMEDY}`,
   ENOTDIR: 'part of the path is a file, not a directory: move it, or choose another path',
   ENOTFOUND: 'unknown host: check the name',
   EPERM: 'grant this user permission, or choose another path',
