@@ -48,6 +48,7 @@ import { consoleRecordsScenarios } from './scenarios/console/console-records.ts'
 import { consoleTopicsScenario } from './scenarios/console/console-topics.ts';
 import { labFileScenarios } from './scenarios/console/lab-file.ts';
 import { labFirefoxScenario } from './scenarios/console/lab-firefox.ts';
+import { labFrameScenario } from './scenarios/console/lab-frame.ts';
 import { labGzipScenario } from './scenarios/console/lab-gzip.ts';
 import { labPictureScenario } from './scenarios/console/lab-picture.ts';
 import { labTerminalScenario } from './scenarios/console/lab-terminal.ts';
@@ -231,6 +232,7 @@ export const allScenarios: readonly Scenario[] = [
   consolePictureScenario,
   labTerminalScenario,
   labGzipScenario,
+  labFrameScenario,
   labPictureScenario,
   labScenario,
   ...lessonScenarios,

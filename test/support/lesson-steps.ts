@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
 import type { LabServerName, ServerAction } from '../../src/console/api/lab.ts';
 import type { LabPicture } from '../../src/console/api/lab-picture.ts';
-import type { LessonAction, LessonId, Missing } from '../../src/console/api/lessons.ts';
+import {
+  INTRODUCTION_STEPS,
+  type IntroductionStep,
+  type LessonAction,
+  type LessonId,
+  type Missing,
+} from '../../src/console/api/lessons.ts';
 import { until } from '../../tools/until.ts';
 import type { ConsoleCaller } from './console.ts';
 
 export type Moment =
+  | IntroductionStep
   | 'twoVotes'
   | 'twoAcks'
   | 'missedWrite'
@@ -78,6 +85,17 @@ async function staysAt(learner: Learner, missing: Missing): Promise<void> {
 
 /** The steps of each lesson, after its start. The check must fail before each step, and pass after the last. */
 export const LESSON_STEPS: Record<LessonId, (learner: Learner) => Promise<void>> = {
+  async introduction(learner) {
+    for (const step of INTRODUCTION_STEPS) {
+      // The page offers the check only after the last step.
+      assert.deepEqual(await learner.caller.call('lab.checkLesson', { lesson: 'introduction' }), {
+        missing: 'steps',
+      });
+      await learner.act('nextStep');
+      await learner.observe?.(step);
+    }
+    assert.equal(await learner.check(), null);
+  },
   async election(learner) {
     await learner.control('restart', 'zookeeper', 1);
     await staysAt(learner, 'firstLeader');

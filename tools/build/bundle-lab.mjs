@@ -15,6 +15,7 @@ const UNAVAILABLE = quotedPath(`${BROWSER}/unavailable.ts`);
 
 /** The two halves are joined here, because one is checked with Node's types and the other with the browser's. */
 const ENTRY = `
+  import ${quotedPath(`${PAGE}/sandboxed-frame.ts`)};
   import { startInBrowser } from ${quotedPath(`${BROWSER}/main.ts`)};
   startInBrowser().then(() => import(${quotedPath(`${PAGE}/main.tsx`)}));`;
 

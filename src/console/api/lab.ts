@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { change, read } from './call.ts';
-import { type LessonId, lessonCalls } from './lessons.ts';
+import { type IntroductionStep, type LessonId, lessonCalls } from './lessons.ts';
 
 export const MAX_SAMPLE_CONSUMERS = 12;
 const MAX_PER_SECOND = 50;
@@ -82,9 +82,11 @@ export interface Subject {
   readonly hasDeliveries?: boolean;
   /** Opens ZooKeeper's view instead of Kafka's, with these panels beside the servers. */
   readonly panels?: readonly ZooKeeperPanel[];
+  /** Only in the introduction: the steps that have begun. The parts of later steps are hidden. */
+  readonly revealed?: readonly IntroductionStep[] | undefined;
 }
 
-export interface LabState {
+export interface LabState extends Pick<Subject, 'revealed'> {
   /** The number of resets so far. */
   readonly generation: number;
   readonly servers: readonly LabServer[];

@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { change, read } from './call.ts';
 
 export const LESSON_IDS = [
+  'introduction',
   'election',
   'fiveServers',
   'write',
@@ -23,6 +24,17 @@ export const LESSON_IDS = [
 ] as const;
 export type LessonId = (typeof LESSON_IDS)[number];
 
+/** Each step reveals the part of the picture that it is named after. */
+export const INTRODUCTION_STEPS = [
+  'record',
+  'offsets',
+  'partitions',
+  'group',
+  'replicas',
+  'zookeeper',
+] as const;
+export type IntroductionStep = (typeof INTRODUCTION_STEPS)[number];
+
 const LOCK_ACTIONS = ['releaseLock', 'killWaiter', 'killHolder'] as const;
 export type LockAction = (typeof LOCK_ACTIONS)[number];
 
@@ -40,6 +52,7 @@ export const LESSON_ACTIONS = [
   'compact',
   'startNext',
   'sendWrite',
+  'nextStep',
 ] as const;
 export type LessonAction = (typeof LESSON_ACTIONS)[number];
 
@@ -64,6 +77,7 @@ export type ActionOutcome =
   /** `worker` is null if no running worker has that place in the queue. */
   | { readonly action: LockAction; readonly worker: string | null }
   | { readonly action: 'addMember'; readonly member: string }
+  | { readonly action: 'nextStep'; readonly step: IntroductionStep }
   | { readonly action: 'stopMembers' }
   /** `server` is null if all are running. */
   | { readonly action: 'startNext'; readonly server: number | null }
@@ -131,6 +145,13 @@ export interface CommittedWrite {
 
 /** What each lesson's check found in the cluster. */
 export interface Findings {
+  readonly introduction: {
+    readonly partitions: readonly {
+      readonly records: number;
+      readonly leader: number | null;
+      readonly isr: readonly number[];
+    }[];
+  };
   readonly election: { readonly first: Election; readonly next: Election };
   readonly fiveServers: { readonly election: Election };
   readonly fiveZxids: { readonly election: Election };
@@ -230,6 +251,7 @@ export interface Findings {
 
 /** The first thing that a check looked for and did not find. */
 export type Missing =
+  | 'steps'
   | 'firstLeader'
   | 'nextLeader'
   | 'threeServers'

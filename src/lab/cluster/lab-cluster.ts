@@ -150,6 +150,7 @@ export class LabCluster {
       producers: this.producers.map((producer) => producer.describe()),
       consumers: [...this.consumers.values()].map((consumer) => consumer.describe()),
       skippedMs: this.deps.machines.time.leadMs,
+      revealed: this.pictures.subject?.revealed,
     };
   }
 

@@ -7,12 +7,15 @@ import { withProcess } from './clients.ts';
 export const LESSON_PRODUCER = { name: 'checkout', topic: LESSON_TOPIC, acks: 'all' } as const;
 
 /** Adds a producer to the picture, and returns an action that sends a record for each key. The values count up. */
-export function keyedSender(cluster: LabCluster, keys: readonly string[]): () => Promise<ActionOutcome> {
+export function keyedSender(
+  cluster: LabCluster,
+  defaultKeys: readonly string[],
+): (keys?: readonly string[]) => Promise<ActionOutcome> {
   const counts = { acknowledged: 0, pending: 0, failed: 0 };
   let failure: string | null = null;
   let sent = 0;
   cluster.showProducer({ describe: () => ({ ...LESSON_PRODUCER, ...counts, failure }) });
-  return async () => {
+  return async (keys = defaultKeys) => {
     let remaining = keys.length;
     counts.pending += remaining;
     try {

@@ -10,6 +10,7 @@ import { election } from './election.ts';
 import { failover } from './failover.ts';
 import { fiveServers, fiveZxids, write } from './five-servers.ts';
 import { groups } from './groups.ts';
+import { introduction } from './introduction.ts';
 import { keys } from './keys.ts';
 import type { Lesson, RunningLesson } from './lesson.ts';
 import { lock } from './lock.ts';
@@ -23,6 +24,7 @@ import { znodes } from './znodes.ts';
 import { zxid } from './zxid.ts';
 
 const LESSONS: { readonly [Id in LessonId]: Lesson<Id> } = {
+  introduction,
   election,
   fiveServers,
   write,

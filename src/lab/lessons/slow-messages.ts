@@ -6,6 +6,7 @@ const WATCH: readonly MessageKind[] = ['write', 'watch'];
 
 /** The messages that each lesson is about. Each takes half a second, so lessons with steady traffic name few or none. */
 export const SLOW_MESSAGES: Readonly<Partial<Record<LessonId, readonly MessageKind[]>>> = {
+  introduction: ['produce', 'follower-fetch', 'consumer-fetch'],
   election: ['vote'],
   fiveServers: ['vote'],
   write: WRITE,

@@ -36,7 +36,7 @@ export class Partitions {
   /** Those of the last picture only. */
   private tails = new Map<string, LogTail>();
 
-  read(sources: Sources, { topics, hasSegments }: Subject): LabPartition[] {
+  read(sources: Sources, { topics, hasSegments, revealed }: Subject): LabPartition[] {
     const { nodes, tree, omissions } = sources;
     const before = this.tails;
     this.tails = new Map();
@@ -46,7 +46,8 @@ export class Partitions {
       const all = [...(assignment?.partitions ?? [])].sort(([a], [b]) => a - b);
       return omissions.first(MAX_PARTITIONS, all).map(([partition, assigned]) => {
         const brokers = nodes.blueprint.layout.brokerIds.filter((id) => assigned.replicas.includes(id));
-        const slots = hasSegments ? SLOTS.segments : brokers.length === 1 ? SLOTS.single : SLOTS.replicated;
+        const isLong = brokers.length === 1 && revealed === undefined;
+        const slots = hasSegments ? SLOTS.segments : isLong ? SLOTS.single : SLOTS.replicated;
         const tails = brokers.map((broker) => {
           const key = [topic, assignment?.topicId, partition, broker].join();
           const tail = before.get(key) ?? new LogTail();

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { PAGE_LAB } from '../../../src/console/api/lab-simulation.ts';
 import { run } from '../../../tools/peers/process.ts';
@@ -38,6 +41,18 @@ export async function visitLabFile<T>(
   } finally {
     workspace.remove();
   }
+}
+
+/** A static host for HTML files, by path. `served` lists its requests. */
+export async function hostFiles(files: Readonly<Record<string, string | Buffer>>) {
+  const served: string[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    served.push(url);
+    response.writeHead(url in files ? 200 : 404, { 'content-type': 'text/html' }).end(files[url]);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { origin, served, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
 }
 
 interface LabCalls {

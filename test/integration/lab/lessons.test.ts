@@ -47,6 +47,14 @@ describe("a lesson's check fails until each step is taken, and then reports", ()
     assert.notEqual(newLeader, oldLeader);
   });
 
+  it("the introduction's records and replicas", async () => {
+    const { partitions } = await complete('introduction');
+    assert.deepEqual(
+      partitions.map(({ records, isr }) => `${records} on ${isr.toSorted()}`),
+      ['6 on 1,2,3', '4 on 1,2,3'],
+    );
+  });
+
   it('the winners of the first and the next election', async () => {
     const { first, next } = await complete('election');
     assert.deepEqual([first.leader, first.reason, first.candidates.map(({ id }) => id)], [2, 'id', [2, 1]]);

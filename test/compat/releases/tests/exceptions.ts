@@ -76,6 +76,7 @@ const COMPATIBLE_CHANGES: RowsByReason = {
   'lessons were added, and a fixture lists every member of their internal type': [
     [[4], 'support/lesson-steps.ts', 'compiling line 71', 'compaction, fiveServers'],
     [[5], 'support/lesson-steps.ts', 'compiling line 84', 'fiveServers, fiveZxids'],
+    [[6], 'support/lesson-steps.ts', 'compiling line 80', "'introduction' is missing"],
   ],
   "a fixture reads a private member, which has no type in any release's declarations": [
     [[6], 'manual/producer-bed.ts', 'compiling line 105', "implicitly has an 'any' type"],

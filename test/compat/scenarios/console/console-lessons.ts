@@ -9,15 +9,18 @@ import { Workspace } from '../../../../tools/workspace.ts';
 import { LESSON_STEPS, type Learner, type Moment, PLANTED } from '../../../support/lesson-steps.ts';
 import { type PageVisit, visitConsole } from '../../console/browser.ts';
 import { labCallsOf, visitLabFile } from '../../console/lab-file.ts';
+import { checkScreens, drawnKinds, watchFor, watchMessages } from '../../console/lab-stage.ts';
 import type { Scenario } from '../../scenario.ts';
 
 const LANGUAGES = ['en', 'zh'] as const;
 type Language = (typeof LANGUAGES)[number];
 const FOLDER = '.cache/console/lessons';
 const SCREEN = { width: 1440, height: 800 };
+const SCROLL_TO_TOP = "document.querySelector('.lab-main').scrollTo(0, 0)";
 
 const LABELS = {
   start: ['Start the lesson', '开始本课'],
+  nextStep: ['Next step', '下一步'],
   check: ['Check', '检查'],
   skip: ['Skip 25 s', '快进 25 秒'],
   addConsumer: ['Add a consumer', '添加消费者'],
@@ -46,6 +49,7 @@ const LABELS = {
 } as const;
 
 const EXPLAINED: Record<LessonId, readonly [RegExp, RegExp]> = {
+  introduction: [/payments now has 10 records/, /payments 现在有 10 条消息/],
   election: [
     /Server 2 became the leader of epoch 1, because epoch and zxid were equal.*Server [13] became/s,
     /服务器 2 成为 epoch 1 的 Leader.*服务器 [13] 成为/s,
@@ -75,8 +79,32 @@ const EXPLAINED: Record<LessonId, readonly [RegExp, RegExp]> = {
   compaction: [/Of 14 records, 6 remain/, /14 条消息中还剩 6 条/],
 };
 
+/** The messages that a reader sees without touching the speed. */
+const DRAWN: Partial<Record<LessonId, readonly string[]>> = {
+  introduction: ['produce', 'consumer-fetch', 'follower-fetch'],
+  election: ['vote'],
+  fiveServers: ['vote'],
+  write: ['write', 'forward', 'proposal', 'ack', 'commit', 'reply'],
+  majority: ['proposal', 'ack', 'vote'],
+  zxid: ['proposal', 'vote'],
+  fiveZxids: ['vote'],
+  lock: ['write', 'watch'],
+  failover: ['follower-fetch'],
+  acks: ['produce', 'produce-ack', 'follower-fetch'],
+  keys: ['produce'],
+  queue: ['consumer-fetch'],
+};
+/** Longer than the interval of the sample producer. */
+const WATCH_MS = 1200;
+
 /** The elements that the picture must show on the first screen, and their number. */
 const SHOWN: Record<Moment, readonly [selector: string, count: number]> = {
+  record: ['.lab-main :is(.lab-record, .lab-slot small, button, input):visible', 1],
+  offsets: ['.lab-slot small:visible', 3],
+  partitions: ['.lab-partition a:visible, .lab-groups:visible', 2],
+  group: ['.lab-member:visible, .server[data-broker]:visible', 2],
+  replicas: ['.replica[data-state="in-sync"], [data-keeper]:visible', 4],
+  zookeeper: ['[data-znode^="/brokers/ids/"]:visible', 3],
   twoVotes: ['[data-keeper] [data-vote="(0, 0:0, 2)"]', 2],
   twoAcks: ['[data-write] [data-stage="acknowledged"]', 2],
   missedWrite: ['[data-write="1:8"] [data-stage="missing"]', 2],
@@ -103,14 +131,19 @@ function learnerOf(visit: PageVisit, language: Language, folder: string) {
   const label = (key: keyof typeof LABELS) => inLanguage<string>(language, LABELS[key]);
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const press = (name: string, call: string) => cause(call, () => button(name).click());
+  let afterStep: (() => Promise<void>) | undefined;
   const learner: Learner = {
     caller,
     // The checks do not depend on the language.
     waitsBeforeSteps: language === 'en',
-    control: (action, role, id) => press(`${label(action)} ${label(role)} ${id}`, 'control'),
+    async control(action, role, id) {
+      await press(`${label(action)} ${label(role)} ${id}`, 'control');
+      await afterStep?.();
+    },
     async act(action) {
       await press(label(action), 'actInLesson');
-      await page.locator(`[data-outcome="${action}"]`).waitFor();
+      if (action !== 'nextStep') await page.locator(`[data-outcome="${action}"]`).waitFor();
+      await afterStep?.();
     },
     async addConsumer(group) {
       await page.locator('.lab-groups').getByRole('textbox').fill(group);
@@ -122,10 +155,13 @@ function learnerOf(visit: PageVisit, language: Language, folder: string) {
       const [selector, count] = SHOWN[moment];
       const shown = page.locator(selector);
       await until(`the picture has ${count} of ${selector}`, async () => (await shown.count()) === count);
-      await page.evaluate('scrollTo(0, 0)');
-      await page.screenshot({ path: join(folder, `${language}-step-${moment}.png`), animations: 'disabled' });
+      await page.evaluate(SCROLL_TO_TOP);
+      await checkScreens(page, join(folder, `${language}-step-${moment}`));
       const box = await shown.last().boundingBox();
       assert.ok(box !== null && box.y + box.height <= SCREEN.height, `${selector} is off the screen`);
+      if (moment !== 'record') return;
+      // The audit at the end does not see the picture with hidden parts.
+      await visit.look(`${language}-first-record`);
     },
     skip: () => press(label('skip'), 'skip'),
     async check() {
@@ -135,11 +171,12 @@ function learnerOf(visit: PageVisit, language: Language, folder: string) {
         .getAttribute('data-missing')) as Missing | null;
     },
   };
-  const start = async (lesson: LessonId): Promise<void> => {
+  const start = async (lesson: LessonId, watch?: () => Promise<void>): Promise<void> => {
+    afterStep = watch;
     await page.setViewportSize(SCREEN);
     await page.locator('.lessons').getByRole('combobox').selectOption(lesson);
     await press(label('start'), 'startLesson');
-    await button(label('check')).waitFor();
+    await page.locator('.lesson-actions').waitFor();
   };
   return { ...learner, start };
 }
@@ -154,7 +191,7 @@ async function learnerIn(visit: PageVisit, language: Language, folder: string) {
   const complete = async (lesson: LessonId): Promise<void> => {
     await LESSON_STEPS[lesson](learner);
     assert.match(await result(), inLanguage(language, EXPLAINED[lesson]));
-    await page.evaluate('scrollTo(0, 0)');
+    await page.evaluate(SCROLL_TO_TOP);
   };
   return { ...learner, result, complete };
 }
@@ -162,9 +199,9 @@ async function learnerIn(visit: PageVisit, language: Language, folder: string) {
 const fileLessons: Scenario = {
   name: 'lab file, lessons',
   shows:
-    'Chromium completes every lesson from the file, offline and in both languages, and each check fails until its steps are taken',
+    'Chromium completes every lesson from the file, offline and in both languages, with its messages drawn at the default speed and the stage in view on three screens; each check fails until its steps are taken',
   fullOnly: true,
-  plan: { minutes: 4 },
+  plan: { minutes: 7 },
   async run({ toolbox, say }) {
     const pattern = new RegExp(process.env['LAB_LESSONS'] ?? '');
     let completed = 0;
@@ -176,8 +213,17 @@ const fileLessons: Scenario = {
         // Lessons work in any order.
         for (const lesson of inLanguage(language, [chosen, chosen.toReversed()])) {
           say(`${language}-${lesson}`);
-          await learner.start(lesson);
+          const undrawn = async () => {
+            const kinds = await drawnKinds(visit.page);
+            return DRAWN[lesson]?.filter((kind) => !kinds.includes(kind)) ?? [];
+          };
+          await learner.start(lesson, async () => {
+            if ((await undrawn()).length > 0) await watchFor(visit.page, WATCH_MS);
+          });
+          await watchMessages(visit.page);
           await learner.complete(lesson);
+          assert.deepEqual(await undrawn(), [], `messages that ${lesson} did not draw`);
+          await checkScreens(visit.page, join(toolbox.root, FOLDER, `${language}-${lesson}`));
           await visit.look(`${language}-${lesson}`);
           completed++;
         }
@@ -195,6 +241,8 @@ const oneLesson: Scenario = {
     visitLabFile(toolbox, { pictures: 'lessons' }, async (visit) => {
       const learner = await learnerIn(visit, 'en', join(toolbox.root, FOLDER));
       await learner.start('keys');
+      // Slow motion would add 8 s.
+      await visit.page.getByRole('checkbox', { name: 'Auto', exact: true }).uncheck();
       await learner.complete('keys');
       return 'the lesson on keys is completed';
     }),

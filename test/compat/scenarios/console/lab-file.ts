@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Page } from 'playwright-core';
 import { type LabFrame, PAGE_LAB } from '../../../../src/console/api/lab-simulation.ts';
 import type { Toolbox } from '../../../../tools/peers/toolbox.ts';
 import { until } from '../../../../tools/until.ts';
 import { type PageVisit, visitPage } from '../../console/browser.ts';
-import { labCallsOf, visitLabFile } from '../../console/lab-file.ts';
+import { hostFiles, labCallsOf, visitLabFile } from '../../console/lab-file.ts';
 import type { Scenario } from '../../scenario.ts';
 
 const CONTROLLER = '[data-broker][data-state="controller"]';
@@ -103,13 +100,8 @@ async function useTimeByKeyboard(visit: PageVisit): Promise<void> {
 
 async function openFromStaticHost(toolbox: Toolbox, html: Buffer): Promise<void> {
   const path = '/course/kafka/lab.html';
-  const served: unknown[] = [];
-  await using server = createServer((request, response) => {
-    served.push(request.url);
-    response.writeHead(200, { 'content-type': 'text/html' }).end(html);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
+  await using host = await hostFiles({ [path]: html });
+  const url = `${host.origin}${path}`;
   const requested: string[] = [];
   await visitPage(toolbox, url, { pictures: 'lab-file' }, async ({ page }) => {
     page.on('request', (request) => requested.push(request.url()));
@@ -119,7 +111,7 @@ async function openFromStaticHost(toolbox: Toolbox, html: Buffer): Promise<void>
     await page.getByRole('link', { name: 'clicks', exact: true }).waitFor();
     assert.equal(page.url(), `${url}#/topics`);
   });
-  assert.deepEqual({ served, requested }, { served: [path], requested: [url] });
+  assert.deepEqual({ served: host.served, requested }, { served: [path], requested: [url] });
 }
 
 const controls: Scenario = {

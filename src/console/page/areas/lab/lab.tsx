@@ -1,4 +1,5 @@
 import { SKIP_MS } from '../../../api/lab.ts';
+import { INTRODUCTION_STEPS } from '../../../api/lessons.ts';
 import type { Address } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
@@ -36,11 +37,15 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
     change(place, { at: undefined, shown: undefined, system: undefined });
     state.reload();
     reading.reload();
+    // On a phone, the lab needs the room of the menu too.
+    document.querySelector('.lab')?.scrollIntoView({ block: 'nearest' });
   };
   const reset = () => call('lab.reset', {}).then(afterReset);
   const event = reading.data?.event;
+  const revealed = state.data?.revealed;
+  const hidden = revealed && INTRODUCTION_STEPS.slice(revealed.length).join(' ');
   return (
-    <div class="lab stack">
+    <div class="lab" data-hidden={hidden}>
       <div class="row lab-heading">
         <h1>{t.lab}</h1>
         <p class="faint" role="status">
@@ -77,7 +82,7 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
         {(current) => (
           <div class="lab-columns">
             <div class="lab-side stack">
-              <Lessons state={current} onStarted={afterReset} />
+              <Lessons state={current} onStarted={afterReset} onAction={state.reload} />
               <Timeline
                 key={current.generation}
                 {...place}

@@ -12,6 +12,15 @@ export interface Explanation {
 type Of<Id extends LessonId> = Findings[Id];
 
 const t = texts({
+  introduced: [
+    (records: number) => `The topic payments now has ${records} records.`,
+    (records: number) => `主题 payments 现在有 ${records} 条消息。`,
+  ],
+  introductionTitles: ['Partition|Records|Leader|ISR', '分区|消息数|Leader|ISR'],
+  introductionRule: [
+    'Producers add records to partitions, brokers replicate them, and groups read them by offset. All controls are now shown. Kill broker 1 and skip the time to see a follower take over, or take the next lesson.',
+    '生产者向分区追加消息，Broker 复制消息，消费组按偏移量读取。现在所有控件都已显示。可以杀死 Broker 1 并快进，观察 Follower 如何接替，或者进入下一课。',
+  ],
   won: [
     (e: Election, reason: string) =>
       `Server ${e.leader} became the leader of epoch ${e.epoch}, because ${reason}.`,
@@ -253,6 +262,14 @@ function describeElection(election: Election): string[] {
 }
 
 const EXPLANATIONS: { readonly [Id in LessonId]: (findings: Of<Id>) => Explanation } = {
+  introduction: ({ partitions }) => ({
+    happened: [t.introduced(partitions.reduce((sum, { records }) => sum + records, 0))],
+    table: table(
+      t.introductionTitles,
+      partitions.map(({ records, leader, isr }, at) => [at, records, leader ?? '–', isr.join(', ')]),
+    ),
+    rule: t.introductionRule,
+  }),
   election: ({ first, next }) => ({
     happened: [first, next].flatMap(describeElection),
     table: table(

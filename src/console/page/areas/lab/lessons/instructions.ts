@@ -9,6 +9,31 @@ interface Instructions {
 }
 
 export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
+  introduction: texts({
+    title: ['Introduction', '入门'],
+    look: [
+      'Kafka passes data from one program to others. A program that writes is a producer, here `checkout`. A Kafka server is a broker. This one has stored nothing yet.',
+      'Kafka 把数据从一个程序传给其他程序。写入数据的程序叫生产者，这里是 `checkout`。Kafka 服务器叫 Broker，它现在还没有保存任何数据。',
+    ],
+    steps: [
+      [
+        'A record has a key, such as the customer `ana`, and a value, such as her payment. The producer sends one, and the broker stores it. Each box is a record.',
+        'Records of one kind form a topic, here `payments`. A new record is added at the end, and gets the next number: its offset, shown below the box.',
+        'A topic is split into partitions, so that brokers share the work. The key decides the partition, so the records of `ana` stay together and in order. Each partition counts its own offsets.',
+        'Consumers read records, which does not delete them. The two consumers of the group `billing` get one partition each. The group commits, or saves, the offset to read next: ▲.',
+        'A broker can fail, so each partition now gets three copies, called replicas. The leader takes new records, and the followers fetch them. Those that keep up are the in-sync replicas (ISR), and can take over.',
+        'ZooKeeper keeps no records. Its small entries, called znodes, say which brokers are alive, which one leads each partition, and which one is the controller, which chooses those leaders.',
+      ].join('\n'),
+      [
+        '一条消息有键（例如顾客 `ana`）和值（例如她的付款）。生产者发送一条消息，Broker 把它保存下来。每个方块就是一条消息。',
+        '同一类消息组成一个主题，这里是 `payments`。新消息追加到末尾，并得到下一个编号，即方块下方的偏移量。',
+        '主题分为多个分区，让多个 Broker 分担工作。键决定分区，所以 `ana` 的消息都在一起，并保持顺序。每个分区的偏移量各自计数。',
+        '消费者读取消息，读取不会删除消息。消费组 `billing` 的两个消费者各分到一个分区。消费组会提交（即保存）下一个要读的偏移量：▲。',
+        'Broker 可能发生故障，所以现在每个分区保存三份，称为副本。Leader 接收新消息，Follower 从它拉取。跟得上的副本是同步副本（ISR），可以接替 Leader。',
+        'ZooKeeper 不保存消息。它用称为 Znode 的小条目记录哪些 Broker 存活、谁是各分区的 Leader，以及谁是负责选出这些 Leader 的控制器。',
+      ].join('\n'),
+    ],
+  }),
   election: texts({
     title: ['ZooKeeper elects a leader', 'ZooKeeper 选举 Leader'],
     look: [

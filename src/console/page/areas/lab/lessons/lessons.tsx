@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { LabState } from '../../../../api/lab.ts';
 import {
   type ActionOutcome,
+  INTRODUCTION_STEPS,
   LESSON_IDS,
   LESSON_TOPIC,
   type LessonAction,
@@ -14,7 +15,9 @@ import { Trouble } from '../../../ui/notices.tsx';
 import { Text } from '../../../ui/text.tsx';
 import { type Explanation, explain } from './explanations.ts';
 import { ACTIONS, INSTRUCTIONS } from './instructions.ts';
+import { Introduction } from './introduction.tsx';
 import { ACTION_LABELS, MISSING, t } from './texts.ts';
+import { withCode } from './with-code.tsx';
 
 const COMPLETED_KEY = 'completed lessons';
 
@@ -22,7 +25,14 @@ function storedCompleted(): Set<string> {
   return new Set(localStorage.getItem(COMPLETED_KEY)?.split(','));
 }
 
-export function Lessons({ state, onStarted }: { state: LabState; onStarted(): void }) {
+interface Props {
+  readonly state: LabState;
+  onStarted(): void;
+  /** Called when an action begins, and when it ends. */
+  onAction(): void;
+}
+
+export function Lessons({ state, onStarted, onAction }: Props) {
   const [chosen, choose] = useState<LessonId>(state.lesson ?? LESSON_IDS[0]);
   const [completed, setCompleted] = useState(storedCompleted);
   const completeChosen = (): void => {
@@ -31,7 +41,8 @@ export function Lessons({ state, onStarted }: { state: LabState; onStarted(): vo
     setCompleted(all);
   };
   const start = useAction();
-  const { look, steps } = INSTRUCTIONS[chosen];
+  const { revealed } = state;
+  const isFirstVisit = state.lesson === null && completed.size === 0;
   const [replaced, setReplaced] = useState(-1);
   const isStarting = start.isBusy || (replaced === state.generation && start.failure === undefined);
   const isRunning = state.lesson === chosen && !isStarting;
@@ -40,8 +51,13 @@ export function Lessons({ state, onStarted }: { state: LabState; onStarted(): vo
     void start.run(() => call('lab.startLesson', { lesson: chosen })).then(onStarted);
   };
   return (
-    <section class="card stack lessons">
+    <section class="card stack lessons" data-running={isRunning}>
       <h2>{t.lessons}</h2>
+      {isFirstVisit && chosen === 'introduction' && (
+        <p class="lesson-offer">
+          <strong>{t.newHere}</strong> {t.offer}
+        </p>
+      )}
       <select
         aria-label={t.lesson}
         value={chosen}
@@ -49,7 +65,7 @@ export function Lessons({ state, onStarted }: { state: LabState; onStarted(): vo
       >
         {LESSON_IDS.map((id, at) => (
           <option key={id} value={id}>
-            {`${at + 1}. ${INSTRUCTIONS[id].title}${completed.has(id) ? ' ✓' : ''}`}
+            {`${at}. ${INSTRUCTIONS[id].title}${completed.has(id) ? ' ✓' : ''}`}
           </option>
         ))}
       </select>
@@ -67,30 +83,44 @@ export function Lessons({ state, onStarted }: { state: LabState; onStarted(): vo
       <Trouble failure={start.failure} />
       {isRunning && (
         <>
-          <p>{withCode(look)}</p>
-          <ol>
-            {steps.split('\n').map((step) => (
-              <li key={step}>{withCode(step)}</li>
-            ))}
-          </ol>
-          <Controls key={state.generation} lesson={chosen} onCompleted={completeChosen} onChoose={choose} />
+          {revealed ? <Introduction revealed={revealed} /> : <Steps lesson={chosen} />}
+          <Controls
+            key={state.generation}
+            lesson={chosen}
+            hasNextStep={revealed !== undefined && revealed.length < INTRODUCTION_STEPS.length}
+            onAction={onAction}
+            onCompleted={completeChosen}
+            onChoose={choose}
+          />
         </>
       )}
     </section>
   );
 }
 
-function withCode(text: string) {
-  return text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>));
+function Steps({ lesson }: { lesson: LessonId }) {
+  const { look, steps } = INSTRUCTIONS[lesson];
+  return (
+    <>
+      <p>{withCode(look)}</p>
+      <ol>
+        {steps.split('\n').map((step) => (
+          <li key={step}>{withCode(step)}</li>
+        ))}
+      </ol>
+    </>
+  );
 }
 
-interface ControlsProps {
+interface ControlsProps extends Pick<Props, 'onAction'> {
   readonly lesson: LessonId;
+  /** The main button takes the introduction's next step, instead of checking. */
+  readonly hasNextStep: boolean;
   onCompleted(): void;
   onChoose(lesson: LessonId): void;
 }
 
-function Controls({ lesson, onCompleted, onChoose }: ControlsProps) {
+function Controls({ lesson, hasNextStep, onAction, onCompleted, onChoose }: ControlsProps) {
   const [result, setResult] = useState<ActionOutcome | LessonCheck | null>(null);
   const { isBusy, failure, run } = useAction();
   const show = (work: () => Promise<ActionOutcome | LessonCheck>): void => {
@@ -102,12 +132,20 @@ function Controls({ lesson, onCompleted, onChoose }: ControlsProps) {
       if ('findings' in given) onCompleted();
     });
   };
-  const act = (action: LessonAction) => show(() => call('lab.actInLesson', { lesson, action }));
+  const act = (action: LessonAction): void => {
+    show(() => call('lab.actInLesson', { lesson, action }).finally(onAction));
+    onAction();
+  };
+  const check = (): void => show(() => call('lab.checkLesson', { lesson }));
+  const status = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    status.current?.firstElementChild?.scrollIntoView({ block: 'nearest' });
+  }, [result]);
   const next = LESSON_IDS[LESSON_IDS.indexOf(lesson) + 1];
   return (
     <>
       {/* A disabled button would lose the keyboard's focus. */}
-      <div class="row">
+      <div class="row lesson-actions">
         {ACTIONS[lesson]?.map((action) => (
           <button key={action} type="button" aria-disabled={isBusy} onClick={() => act(action)}>
             {ACTION_LABELS[action]}
@@ -117,14 +155,16 @@ function Controls({ lesson, onCompleted, onChoose }: ControlsProps) {
           type="button"
           class="primary"
           aria-disabled={isBusy}
-          onClick={() => show(() => call('lab.checkLesson', { lesson }))}
+          onClick={hasNextStep ? () => act('nextStep') : check}
         >
-          {t.check}
+          {hasNextStep ? ACTION_LABELS.nextStep : t.check}
         </button>
       </div>
       <Trouble failure={failure} />
-      <div class="stack lesson-result" role="status">
-        {result !== null && 'action' in result && <p data-outcome={result.action}>{describe(result)}</p>}
+      <div class="stack lesson-result" role="status" ref={status}>
+        {result !== null && 'action' in result && result.action !== 'nextStep' && (
+          <p data-outcome={result.action}>{describe(result)}</p>
+        )}
         {result !== null && 'missing' in result && (
           <p data-missing={result.missing}>
             <strong class="warn">{t.notYet}</strong> {MISSING[result.missing]}
@@ -143,7 +183,7 @@ function Controls({ lesson, onCompleted, onChoose }: ControlsProps) {
   );
 }
 
-function describe(outcome: ActionOutcome): string {
+function describe(outcome: Exclude<ActionOutcome, { action: 'nextStep' }>): string {
   switch (outcome.action) {
     case 'write':
       return outcome.error === null ? t.written(outcome.path) : t.notWritten(outcome.path, outcome.error);

@@ -4,6 +4,15 @@ import { texts } from '../../../common/language.ts';
 export const t = texts({
   lessons: ['Lessons', '课程'],
   lesson: ['Lesson', '选择课程'],
+  newHere: ['New to Kafka and ZooKeeper?', '初次接触 Kafka 和 ZooKeeper？'],
+  offer: [
+    'The introduction builds up this picture in six short steps.',
+    '入门课用六个简短的步骤，逐步搭出这幅图。',
+  ],
+  step: [
+    (n: number, all: number) => `Step ${n} of ${all}.`,
+    (n: number, all: number) => `第 ${n} 步，共 ${all} 步。`,
+  ],
   start: ['Start the lesson', '开始本课'],
   startAgain: ['Start again', '重新开始'],
   starting: ['Starting…', '启动中…'],
@@ -52,6 +61,7 @@ export const t = texts({
 });
 
 export const ACTION_LABELS: Readonly<Record<LessonAction, string>> = texts({
+  nextStep: ['Next step', '下一步'],
   write: ['Write a znode', '写入 Znode'],
   startNext: ['Start the next server', '启动下一台服务器'],
   sendWrite: ['Send a write', '发送写请求'],
@@ -69,6 +79,7 @@ export const ACTION_LABELS: Readonly<Record<LessonAction, string>> = texts({
 });
 
 export const MISSING: Readonly<Record<Missing, string>> = texts({
+  steps: ['Take the remaining steps.', '请完成剩余的步骤。'],
   firstLeader: [
     'No leader has been elected. Start two of servers 1 to 3.',
     '还没有选出 Leader。请启动服务器 1 到 3 中的两台。',

@@ -68,8 +68,10 @@ function styleOf(message: LabMessage): Record<string, number> {
 
 function centersIn(layer: HTMLElement): Map<string | null, Point> {
   const origin = layer.getBoundingClientRect();
+  const anchors = [...(layer.parentElement?.querySelectorAll('[data-anchor]') ?? [])];
+  const shown = anchors.filter((element) => element.getClientRects().length > 0);
   return new Map(
-    Array.from(layer.parentElement?.querySelectorAll('[data-anchor]') ?? [], (element) => {
+    shown.map((element) => {
       const { x, y, width, height } = element.getBoundingClientRect();
       return [
         element.getAttribute('data-anchor'),
