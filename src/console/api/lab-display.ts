@@ -1,5 +1,6 @@
 /** What the lab's page computes from a picture. */
-import type { LabGroup, LabPicture, LabZnode } from './lab-picture.ts';
+import type { SampleProducer } from './lab.ts';
+import type { LabGroup, LabPicture, LabWait, LabZnode } from './lab-picture.ts';
 import type { Candidate } from './lessons.ts';
 
 /** The part of a picture that concerns one topic. */
@@ -40,6 +41,25 @@ export function lagOf({ id, offsets }: LabGroup, { partitions, consumers }: LabP
     const start = committed ?? found?.replicas[0]?.log?.startOffset ?? 0;
     return sum + Math.max(0, (found?.highWatermark ?? 0) - start);
   }, 0);
+}
+
+/** Why a producer's records are not acknowledged. With `acks=1`, it needs only a leader that responds. */
+export function waitsOfProducer(
+  { topic, acks }: Pick<SampleProducer, 'topic' | 'acks'>,
+  { partitions, brokers }: LabPicture,
+): LabWait[] {
+  const lacksLeader = (wait: LabWait): boolean =>
+    wait.cause === 'oldLeader'
+      ? brokers.some(({ id, isPaused }) => id === wait.broker && isPaused)
+      : wait.cause === 'noLeader' || wait.cause === 'leaderSession';
+  return partitions
+    .filter((each) => each.topic === topic && (acks === 'all' || each.waits.some(lacksLeader)))
+    .flatMap(({ waits }) => waits);
+}
+
+/** The waits of a partition that apply to all of its clients. */
+export function withoutOldLeaders(waits: readonly LabWait[]): LabWait[] {
+  return waits.filter(({ cause }) => cause !== 'oldLeader');
 }
 
 /**

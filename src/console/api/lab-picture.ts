@@ -5,6 +5,28 @@ import type { LabServer, SampleConsumer, SampleProducer, Subject } from './lab.t
 import type { Candidate } from './lessons.ts';
 import type { KeeperRole } from './picture.ts';
 
+/** Why something makes no progress. In a list, the direct cause comes first. */
+export type LabWait =
+  | { readonly cause: 'noQuorum'; readonly available: number; readonly required: number }
+  | { readonly cause: 'election' }
+  /** ZooKeeper's leader is paused or isolated, and its followers have not noticed. */
+  | { readonly cause: 'syncLimit'; readonly server: number }
+  | { readonly cause: 'noController' }
+  | { readonly cause: 'noLeader'; readonly isr: readonly number[] }
+  /** The partition's leader has failed, and its session has not expired. */
+  | { readonly cause: 'leaderSession'; readonly broker: number }
+  | { readonly cause: 'leaderIsolated'; readonly broker: number }
+  /** A replaced leader that does not know it. It delays only the clients that still use it. */
+  | { readonly cause: 'oldLeader'; readonly broker: number }
+  | { readonly cause: 'minIsr'; readonly inSync: number; readonly required: number }
+  /** Failed followers that are still in the ISR. */
+  | { readonly cause: 'followers'; readonly brokers: readonly number[] }
+  /** The group's partition of `__consumer_offsets` waits, or is being loaded. */
+  | { readonly cause: 'coordinator' }
+  /** `members` have yet to rejoin. */
+  | { readonly cause: 'rebalance'; readonly members: readonly string[] }
+  | { readonly cause: 'memberSession'; readonly member: string; readonly remainingMs: number };
+
 export interface LabVoteChange {
   readonly server: number;
   readonly vote: Candidate;
@@ -115,6 +137,7 @@ export interface LabPartition {
   readonly slots: number;
   /** A broker that is not running has the log that was last read. */
   readonly replicas: readonly { readonly broker: number; readonly log: LabLog | null }[];
+  readonly waits: readonly LabWait[];
 }
 
 export interface LabOffset {
@@ -133,6 +156,7 @@ export interface LabGroup {
   readonly state: 'stable' | 'rebalancing' | 'noCoordinator';
   readonly members: readonly string[];
   readonly offsets: readonly LabOffset[];
+  readonly waits: readonly LabWait[];
 }
 
 export interface LabConsumer extends SampleConsumer {
@@ -158,6 +182,8 @@ export interface LabPicture {
   /** The topics that the user can choose from. None in a lesson. */
   readonly topics: readonly string[];
   readonly keepers: readonly LabKeeper[];
+  /** Why ZooKeeper cannot commit a write. */
+  readonly ensembleWaits: readonly LabWait[];
   readonly brokers: readonly LabBroker[];
   /** False until a broker has started, as in the lessons about ZooKeeper alone. */
   readonly hasBrokers: boolean;

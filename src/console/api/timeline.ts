@@ -98,6 +98,8 @@ const filter = v.strictObject({
   topic: v.optional(wireText),
   /** Leaves out the events of other topics, but keeps those of servers and groups. */
   amongTopics: v.optional(v.pipe(v.array(wireText), v.maxLength(10))),
+  /** Keeps or leaves out the events of internal topics, regardless of `amongTopics`. */
+  withInternal: v.optional(v.boolean()),
   group: v.optional(wireText),
 });
 export type EventFilter = v.InferOutput<typeof filter>;

@@ -4,12 +4,14 @@ import {
   offsetPath,
   ownerPath,
 } from '../../clients/kafka/zookeeper-based/znodes.ts';
-import type { LabGroup, LabOffset, LabPartition } from '../../console/api/lab-picture.ts';
+import { withoutOldLeaders } from '../../console/api/lab-display.ts';
+import type { LabGroup, LabOffset, LabPartition, LabWait } from '../../console/api/lab-picture.ts';
 import { byText } from '../../console/api/lists.ts';
 import type { GroupShard } from '../../kafka/coordinator/group/group-shard.ts';
 import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { textStart } from './omissions.ts';
 import { leadershipOf, type Sources } from './partitions.ts';
+import { waitsOfMembers, waitsOfPartition } from './waits.ts';
 
 const MAX_EXAMINED_GROUPS = 200;
 const MAX_GROUPS = 16;
@@ -33,8 +35,11 @@ export function readGroups(
   ]);
   const inKafka = omissions.first(MAX_EXAMINED_GROUPS, [...ids]).flatMap((id): LabGroup[] => {
     const [shard, last] = [coordinatorOf(sources, id), known.get(id)];
-    if (shard !== undefined) return [kafkaGroup(shard, id, partitions)];
-    return last === undefined ? [] : [{ ...last, state: 'noCoordinator' }];
+    if (shard !== undefined) return [kafkaGroup(sources, shard, id, partitions)];
+    if (last === undefined) return [];
+    return [
+      { ...last, state: 'noCoordinator', waits: [{ cause: 'coordinator' }, ...waitsOfOffsets(sources, id)] },
+    ];
   });
   const inZooKeeper = omissions
     .first(MAX_EXAMINED_GROUPS, tree.get('/consumers')?.childNames() ?? [])
@@ -62,18 +67,35 @@ function coordinatorOf(sources: Sources, group: string): GroupShard | undefined 
   return undefined;
 }
 
+/** The waits of the group's partition of `__consumer_offsets`. Only a running broker knows which one that is. */
+function waitsOfOffsets(sources: Sources, group: string): LabWait[] {
+  const [partition] = sources.brokers.flatMap(
+    ({ id }) => sources.nodes.broker(id)?.groups?.partitionFor(group) ?? [],
+  );
+  if (partition === undefined) return [];
+  const topic = groupMetadataTopic;
+  return withoutOldLeaders(
+    waitsOfPartition(sources, { topic, partition, ...leadershipOf(sources, topic, partition) }),
+  );
+}
+
 function isUsed({ owner, committed }: LabOffset): boolean {
   return owner !== null || committed !== null;
 }
 
-function kafkaGroup(shard: GroupShard, id: string, partitions: readonly LabPartition[]): LabGroup {
+function kafkaGroup(
+  sources: Sources,
+  shard: GroupShard,
+  id: string,
+  partitions: readonly LabPartition[],
+): LabGroup {
   const members = shard.rebalances.assignmentsOf(id)() ?? [];
   // Outside clients often share a client id.
-  const names = members.map(({ clientId, memberId }) =>
-    clientId !== '' && members.filter((each) => each.clientId === clientId).length === 1
+  const nameOf = ({ clientId, memberId }: { clientId: string; memberId: string }): string =>
+    clientId !== '' && !members.some((each) => each.clientId === clientId && each.memberId !== memberId)
       ? clientId
-      : `${clientId}…${memberId.slice(-4)}`,
-  );
+      : `${clientId}…${memberId.slice(-4)}`;
+  const names = members.map(nameOf);
   const offsets = partitions.map(({ topic, partition }) => {
     const index = members.findIndex(({ assignment }) =>
       assignment.some((each) => each.topic === topic && each.partitions.includes(partition)),
@@ -83,11 +105,16 @@ function kafkaGroup(shard: GroupShard, id: string, partitions: readonly LabParti
     return { topic, partition, owner: names[index] ?? null, committed: offset < 0 ? null : offset };
   });
   const state = shard.rebalances.isOpen(id) ? 'rebalancing' : 'stable';
-  return { id, storage: 'kafka', state, members: names, offsets: offsets.filter(isUsed) };
+  const ofOffsets = waitsOfOffsets(sources, id);
+  const waits: LabWait[] =
+    ofOffsets.length > 0
+      ? [{ cause: 'coordinator' }, ...ofOffsets]
+      : sources.omissions.first(MAX_MEMBERS, waitsOfMembers(sources, shard, id, nameOf));
+  return { id, storage: 'kafka', state, waits, members: names, offsets: offsets.filter(isUsed) };
 }
 
 function zooKeeperGroup(
-  { tree, omissions }: Sources,
+  { tree, omissions, ensembleWaits: waits }: Sources,
   id: string,
   partitions: readonly LabPartition[],
 ): LabGroup {
@@ -101,5 +128,5 @@ function zooKeeperGroup(
     return { topic, partition, owner, committed };
   });
   const members = tree.get(memberIdsPath(id))?.childNames() ?? [];
-  return { id, storage: 'zookeeper', state: 'stable', members, offsets: offsets.filter(isUsed) };
+  return { id, storage: 'zookeeper', state: 'stable', waits, members, offsets: offsets.filter(isUsed) };
 }

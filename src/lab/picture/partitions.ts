@@ -2,18 +2,17 @@ import type { Subject } from '../../console/api/lab.ts';
 import type { LabPartition } from '../../console/api/lab-picture.ts';
 import { decodePartitionState, partitionStatePath } from '../../kafka/zk/znodes/partition-state.ts';
 import { decodeTopic, topicPath } from '../../kafka/zk/znodes/topic.ts';
-import type { Nodes } from '../../testkit/common/nodes.ts';
 import type { DataTree } from '../../zookeeper/tree/data-tree.ts';
 import { LogTail } from './log-tail.ts';
 import type { Omissions } from './omissions.ts';
+import { type WaitSources, waitsOfPartition } from './waits.ts';
 
 /** Of each topic. */
 const MAX_PARTITIONS = 12;
 const SLOTS = { replicated: 8, single: 24, segments: 48 };
 
 /** What the parts of one picture are read from. */
-export interface Sources {
-  readonly nodes: Nodes;
+export interface Sources extends WaitSources {
   /** The newest data of any ZooKeeper server. */
   readonly tree: DataTree;
   readonly omissions: Omissions;
@@ -62,7 +61,8 @@ export class Partitions {
         const highWatermark = Math.max(0, ...inSync.map(({ tail }) => tail.last?.highWatermark ?? 0));
         for (const { tail } of inSync) tail.commit(highWatermark);
         const replicas = tails.map(({ broker, tail }) => ({ broker, log: tail.last }));
-        return { topic, partition, highWatermark, slots, replicas, ...leadership };
+        const waits = waitsOfPartition(sources, { topic, partition, ...leadership });
+        return { topic, partition, highWatermark, slots, replicas, waits, ...leadership };
       });
     });
   }

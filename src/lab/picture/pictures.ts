@@ -14,6 +14,7 @@ import { Omissions } from './omissions.ts';
 import { Partitions } from './partitions.ts';
 import { PictureStore } from './picture-store.ts';
 import { Sessions } from './sessions.ts';
+import { waitsOfEnsemble } from './waits.ts';
 import { Writes } from './writes.ts';
 import { readZnodes, userRoots } from './znodes.ts';
 
@@ -51,6 +52,8 @@ export class Pictures {
   private readonly keepers: Keepers;
   private readonly writes = new Writes();
   private readonly pending: ClusterEvent[] = [];
+  /** Also of the sample consumers that have ended. */
+  private readonly consumerNames = new Set<string>();
   private tree = new DataTree();
   private groups: readonly LabGroup[] = [];
   private chosenTopic = SAMPLE_TOPIC;
@@ -98,7 +101,17 @@ export class Pictures {
   private read(): LabPicture {
     const { deps } = this;
     const omissions = new Omissions();
-    const sources = { nodes: deps.nodes, tree: this.newestTree(), omissions };
+    const tree = this.newestTree();
+    const servers = deps.servers();
+    const keepers = servers
+      .filter(({ role }) => role === 'zookeeper')
+      .map((server) => this.keepers.read(server));
+    const brokers = servers.filter(({ role }) => role === 'broker').map((server) => this.brokerOf(server));
+    const { leader, voteChanges } = this.keepers;
+    const ensembleWaits = waitsOfEnsemble(keepers, leader);
+    const consumers = deps.consumers();
+    for (const { name } of consumers) this.consumerNames.add(name);
+    const sources = { nodes: deps.nodes, tree, omissions, brokers, ensembleWaits, hasEnded: this.hasEnded };
     const names = this.subject === undefined ? (sources.tree.get(topicsPath)?.childNames() ?? []) : [];
     const topics = omissions.first(MAX_LISTED_TOPICS, names.filter((name) => !isInternalTopic(name)).sort());
     const subject = this.subject ?? {
@@ -106,8 +119,6 @@ export class Pictures {
     };
     const partitions = this.partitions.read(sources, subject);
     this.groups = omissions.attempt(() => readGroups(sources, partitions, this.groups)) ?? [];
-    const servers = deps.servers();
-    const { leader, voteChanges } = this.keepers;
     const sessions = this.sessions.read(sources, leader);
     const { nameOf } = this.sessions;
     const writes = this.writes.read(deps.nodes, leader, nameOf);
@@ -118,8 +129,9 @@ export class Pictures {
     return {
       subject,
       topics,
-      keepers: servers.filter(({ role }) => role === 'zookeeper').map((server) => this.keepers.read(server)),
-      brokers: servers.filter(({ role }) => role === 'broker').map((server) => this.brokerOf(server)),
+      keepers,
+      ensembleWaits,
+      brokers,
       hasBrokers,
       producers: deps.producers().filter(({ topic }) => subject.topics.includes(topic)),
       terminalProducers: deps
@@ -127,7 +139,7 @@ export class Pictures {
         .flatMap(({ name, writesTo: topic }) => (topic === undefined ? [] : [{ name, topic }])),
       partitions,
       groups: this.groups,
-      consumers: deps.consumers().filter(({ topic }) => subject.topics.includes(topic)),
+      consumers: consumers.filter(({ topic }) => subject.topics.includes(topic)),
       znodes: readZnodes(znodeSources, [...roots]),
       kafkaZnodes: hasBrokers && subject.znodes === undefined ? readZnodes(znodeSources, kafkaRoots) : [],
       sessions,
@@ -149,6 +161,9 @@ export class Pictures {
     }
     return this.tree;
   }
+
+  private readonly hasEnded = (consumer: string): boolean =>
+    this.consumerNames.has(consumer) && !this.deps.processes().some(({ name }) => name === consumer);
 
   private brokerOf(server: LabServer): LabBroker {
     const session = this.tree.get(brokerPath(server.id))?.stat.ephemeralOwner;

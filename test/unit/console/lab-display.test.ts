@@ -7,6 +7,7 @@ const group: LabGroup = {
   id: 'g',
   storage: 'kafka',
   state: 'stable',
+  waits: [],
   members: ['ann', 'bo', 'idle'],
   offsets: [
     { topic: 'a', partition: 0, owner: 'ann', committed: 7 },

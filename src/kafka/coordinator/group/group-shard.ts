@@ -31,6 +31,7 @@ import {
   type DutyTimer,
   type GroupResult,
   type GroupTimer,
+  memberTimerKey,
   type Sweep,
   timerKeyOf,
 } from './state/group-timers.ts';
@@ -404,6 +405,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   /** Returns the group's committed state. */
   findModernGroup(groupId: string): ModernGroup | undefined {
     return this.groups.findModernGroup(groupId);
+  }
+
+  /** The time until the session of a classic group's member expires, for inspection. */
+  msToExpiry(groupId: string, memberId: string): number | undefined {
+    const deadlineMs = this.timers.deadlineOf(memberTimerKey('session', groupId, memberId));
+    return deadlineMs === undefined ? undefined : Math.max(0, deadlineMs - this.clock.monotonicMs());
   }
 
   /** Returns a classic group's live state, for inspection. */

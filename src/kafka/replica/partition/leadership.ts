@@ -114,7 +114,7 @@ export class Leadership {
   }
 
   /** `min.insync.replicas`, capped at the number of replicas. */
-  private get effectiveMinIsr(): number {
+  get effectiveMinIsr(): number {
     const { context, topicPartition } = this.deps;
     return Math.min(context.minInsyncReplicas(topicPartition.topic), this.followers.size + 1);
   }

@@ -23,7 +23,7 @@ export function wholeNumber(text: string | undefined): number | undefined {
   return /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined;
 }
 
-export function filterOf({ query, topics }: Place): EventFilter {
+export function filterOf({ view, query, topics }: Place): EventFilter {
   const { since, until, kind, server, topic, group } = query;
   return {
     sinceMs: wholeNumber(since),
@@ -32,6 +32,7 @@ export function filterOf({ query, topics }: Place): EventFilter {
     server,
     topic,
     amongTopics: topic === undefined ? topics?.slice() : undefined,
+    withInternal: view === 'lab' && topic === undefined ? query.internal === 'yes' : undefined,
     group,
   };
 }

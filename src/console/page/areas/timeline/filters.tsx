@@ -6,11 +6,12 @@ import { Field } from '../../ui/forms.tsx';
 import { change, filterOf, type Place, wholeNumber } from '../events/place.ts';
 import { serverName } from '../events/sources.tsx';
 import { t } from '../events/texts.ts';
+import { t as picture } from '../picture/texts.ts';
 
 const NAMES = ['since', 'until', 'kind', 'server', 'topic', 'group'] as const;
 
 export function Filters({ place, servers }: { place: Place; servers: readonly EventServer[] }) {
-  const { kind, server } = filterOf(place);
+  const { kind, server, withInternal } = filterOf(place);
   const active = NAMES.filter((name) => place.query[name] !== undefined).length;
   const [isOpen, setOpen] = useState(active > 0 || place.view === 'timeline');
   const options = new Map(servers.map((each) => [serverKey(each), serverName(each)]));
@@ -55,6 +56,16 @@ export function Filters({ place, servers }: { place: Place; servers: readonly Ev
           </button>
         )}
       </div>
+      {withInternal !== undefined && (
+        <label class="row">
+          <input
+            type="checkbox"
+            checked={withInternal}
+            onChange={() => change(place, { internal: withInternal ? undefined : 'yes' })}
+          />
+          {picture.internal}
+        </label>
+      )}
     </details>
   );
 }

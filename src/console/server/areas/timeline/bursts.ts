@@ -19,16 +19,21 @@ export interface Burst {
 
 function matches(event: ClusterEvent, filter: EventFilter): boolean {
   const { sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = filter;
-  const { kind, server, topic, amongTopics, group } = filter;
+  const { kind, server, topic, group } = filter;
   return (
     event.timeMs >= sinceMs &&
     event.timeMs <= untilMs &&
     (kind === undefined || kindOf(event) === kind) &&
     (server === undefined || serversOf(event).includes(server)) &&
     (topic === undefined || topicsOf(event).includes(topic)) &&
-    (amongTopics === undefined || !('topic' in event) || amongTopics.includes(event.topic)) &&
+    (!('topic' in event) || keepsTopic(filter, event.topic)) &&
     (group === undefined || ('group' in event && event.group === group))
   );
+}
+
+function keepsTopic({ amongTopics, withInternal }: EventFilter, topic: string): boolean {
+  if (withInternal !== undefined && isInternalTopic(topic)) return withInternal;
+  return amongTopics?.includes(topic) ?? true;
 }
 
 function serversOf(event: ClusterEvent): string[] {

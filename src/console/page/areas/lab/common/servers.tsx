@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { LabServer } from '../../../../api/lab.ts';
 import { shortZxid } from '../../../../api/lab-display.ts';
-import type { LabBroker, LabKeeper, LabPeer, LabSession } from '../../../../api/lab-picture.ts';
+import type { LabBroker, LabKeeper, LabPeer, LabPicture } from '../../../../api/lab-picture.ts';
 import { call } from '../../../common/calls.ts';
 import { Text } from '../../../ui/text.tsx';
 import { StateMark } from '../../picture/marks.tsx';
@@ -10,6 +10,7 @@ import { t as common } from '../../picture/texts.ts';
 import { ActContext } from './act.ts';
 import { anchorOf } from './anchors.ts';
 import { t } from './texts.ts';
+import { Waits } from './waits.tsx';
 
 /** The worst thing that keeps a server from working normally. */
 export function faultOf({ state, isPaused, isIsolated }: LabServer): string | undefined {
@@ -59,7 +60,8 @@ export function KeeperCard({ keeper, style, anchor, children }: KeeperProps) {
   );
 }
 
-export function BrokerCard({ broker, sessions }: { broker: LabBroker; sessions: readonly LabSession[] }) {
+export function BrokerCard({ broker, picture }: { broker: LabBroker; picture: LabPicture }) {
+  const { sessions, ensembleWaits } = picture;
   const { id, address, isRegistered, isController } = broker;
   const fault = faultOf(broker);
   const role = isController ? 'controller' : 'up';
@@ -74,7 +76,8 @@ export function BrokerCard({ broker, sessions }: { broker: LabBroker; sessions: 
       </div>
       <small>{!isRegistered ? t.notRegistered : fault === undefined ? address : undetected}</small>
       <Buttons server={broker} />
-      {state === 'unreachable' && remainingMs !== null && (
+      {(state === 'unreachable' || broker.state === 'starting') && <Waits waits={ensembleWaits} />}
+      {state === 'unreachable' && ensembleWaits.length === 0 && remainingMs !== null && (
         <span class="warn lab-error">{t.expiresIn(Math.ceil(remainingMs / 1000))}</span>
       )}
     </li>

@@ -61,7 +61,7 @@ export const t = texts({
   ],
   marker: ['transaction marker', '事务标记'],
   committed: ['committed', '已提交'],
-  uncommitted: ['not yet on all of the ISR', '尚未复制到整个 ISR'],
+  uncommitted: ['not yet committed', '尚未提交'],
   truncated: ['truncated', '已截断'],
   compacted: ['removed by compaction', '已被压实清除'],
   deleted: ['deleted', '已删除'],

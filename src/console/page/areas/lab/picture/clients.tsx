@@ -1,4 +1,5 @@
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
+import { waitsOfProducer, withoutOldLeaders } from '../../../../api/lab-display.ts';
 import type { LabConsumer, LabPicture } from '../../../../api/lab-picture.ts';
 import { call } from '../../../common/calls.ts';
 import { count } from '../../../ui/format.ts';
@@ -6,11 +7,13 @@ import { Text } from '../../../ui/text.tsx';
 import { ActContext } from '../common/act.ts';
 import { clientAnchor, OTHER_CLIENTS } from '../common/anchors.ts';
 import { t } from '../common/texts.ts';
+import { Waits } from '../common/waits.tsx';
 import { RecordBox } from './records.tsx';
 
 const SPEEDS = [0, 1, 2, 5, 10, 20, 50];
 
-export function Producers({ picture: { producers, terminalProducers, subject } }: { picture: LabPicture }) {
+export function Producers({ picture }: { picture: LabPicture }) {
+  const { producers, terminalProducers, subject } = picture;
   const typed = terminalProducers.filter(({ topic }) => subject.topics.includes(topic));
   return (
     <section class="lab-producers">
@@ -18,7 +21,7 @@ export function Producers({ picture: { producers, terminalProducers, subject } }
         <h2>{t.producers}</h2>
       </div>
       {producers.length + typed.length === 0 && <small>{t.noProducers}</small>}
-      {producers.map(({ name, acks, perSecond, acknowledged, pending, failed, failure }) => (
+      {producers.map(({ name, topic, acks, perSecond, acknowledged, pending, failed, failure }) => (
         <div key={name} class="server" data-client={name}>
           <strong data-anchor={clientAnchor(name)}>{name}</strong>
           <code>acks={acks}</code>
@@ -27,13 +30,17 @@ export function Producers({ picture: { producers, terminalProducers, subject } }
           {/* A steady producer often has one record in flight. */}
           {pending > (perSecond ? 1 : 0) && <span class="badge warn">{t.pending(count(pending))}</span>}
           {failed > 0 && <span class="badge bad">{t.failed(count(failed))}</span>}
+          {(pending > (perSecond ? 1 : 0) || failure !== null) && (
+            <Waits waits={waitsOfProducer({ topic, acks }, picture)} />
+          )}
           <LastError failure={failure} />
         </div>
       ))}
-      {typed.map(({ name }) => (
+      {typed.map(({ name, topic }) => (
         <div key={name} class="server" data-client={name}>
           <strong data-anchor={clientAnchor(name)}>{name}</strong>
           <small>console-producer</small>
+          <Waits waits={withoutOldLeaders(waitsOfProducer({ topic, acks: 'all' }, picture))} />
         </div>
       ))}
     </section>

@@ -10,6 +10,7 @@ import { t as common } from '../../picture/texts.ts';
 import { ActContext } from '../common/act.ts';
 import { clientAnchor, OTHER_CLIENTS } from '../common/anchors.ts';
 import { t } from '../common/texts.ts';
+import { Waits } from '../common/waits.tsx';
 import { ConsumerControls, Deliveries, LastRead } from './clients.tsx';
 
 /** The lag that fills half of the bar. The bar never becomes full, so that any growth shows. */
@@ -22,7 +23,16 @@ export function Groups({ picture }: { picture: LabPicture }) {
   const [name, setName] = useState(SAMPLE_GROUP);
   const joining = [...new Set(consumers.map(({ group }) => group))]
     .filter((id) => !groups.some((group) => group.id === id && group.storage === 'kafka'))
-    .map((id): LabGroup => ({ id, storage: 'kafka', state: 'rebalancing', members: [], offsets: [] }));
+    .map(
+      (id): LabGroup => ({
+        id,
+        storage: 'kafka',
+        state: 'rebalancing',
+        members: [],
+        offsets: [],
+        waits: [{ cause: 'rebalance', members: [] }],
+      }),
+    );
   return (
     <section class="lab-groups">
       <div class="row lab-title" data-anchor={OTHER_CLIENTS.consumers}>
@@ -78,7 +88,7 @@ function Group({ group, picture }: { group: LabGroup; picture: LabPicture }) {
   ]);
   const lag = lagOf(group, picture);
   return (
-    <div class="server" data-state={state === 'stable' ? 'good' : 'warn'} data-group={id}>
+    <div class="server" data-state={group.waits.length === 0 ? 'good' : 'warn'} data-group={id}>
       <div class="row">
         <strong>
           <Text>{id}</Text>
@@ -95,6 +105,7 @@ function Group({ group, picture }: { group: LabGroup; picture: LabPicture }) {
           <b class="warn">{t[state]}</b>
         )}
       </small>
+      <Waits waits={group.waits} />
       <ul>
         {[...names].map((name) => {
           const consumer = consumers.find((each) => each.name === name);

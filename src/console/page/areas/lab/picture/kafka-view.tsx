@@ -3,6 +3,7 @@ import { t as common } from '../../picture/texts.ts';
 import { anchorOf, OTHER_CLIENTS } from '../common/anchors.ts';
 import { BrokerCard, KeeperCard } from '../common/servers.tsx';
 import { t } from '../common/texts.ts';
+import { Waits } from '../common/waits.tsx';
 import { Znodes } from '../zookeeper/znodes.tsx';
 import { Producers } from './clients.tsx';
 import { Groups, WaitingRecords } from './groups.tsx';
@@ -33,6 +34,7 @@ export function KafkaView({ picture, topic, onTopic }: Props) {
             <KeeperCard key={keeper.id} keeper={keeper} anchor={anchorOf(keeper)} />
           ))}
         </ul>
+        <Waits waits={picture.ensembleWaits} />
         {znodes.length > 0 && <Znodes znodes={znodes} />}
       </section>
       <div class="card lab-flow">
@@ -56,7 +58,7 @@ export function KafkaView({ picture, topic, onTopic }: Props) {
           </div>
           <ul class="lab-cells">
             {brokers.map((broker) => (
-              <BrokerCard key={broker.id} broker={broker} sessions={picture.sessions} />
+              <BrokerCard key={broker.id} broker={broker} picture={picture} />
             ))}
           </ul>
           {partitions.map((partition) => (

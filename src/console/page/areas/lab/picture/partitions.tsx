@@ -1,3 +1,4 @@
+import { withoutOldLeaders } from '../../../../api/lab-display.ts';
 import type { LabLog, LabPartition, LabPicture } from '../../../../api/lab-picture.ts';
 import { href } from '../../../common/address.ts';
 import { count } from '../../../ui/format.ts';
@@ -7,6 +8,7 @@ import { t as common } from '../../picture/texts.ts';
 import { replicaAnchor } from '../common/anchors.ts';
 import { faultOf } from '../common/servers.tsx';
 import { t } from '../common/texts.ts';
+import { Waits } from '../common/waits.tsx';
 import { RecordBox } from './records.tsx';
 
 interface PartitionProps {
@@ -29,6 +31,7 @@ export function Partition({ partition, picture }: PartitionProps) {
           ISR [{isr.join(', ')}] · {common.highWatermark} {count(highWatermark)}
         </small>
         {leader === null && <span class="badge bad">{t.noLeader}</span>}
+        <Waits waits={withoutOldLeaders(partition.waits)} />
       </div>
       <ul class="lab-cells" data-rows={isLarge || replicas.length === 1}>
         {replicas.map((replica) => (

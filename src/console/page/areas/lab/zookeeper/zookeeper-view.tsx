@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { ZooKeeperPanel } from '../../../../api/lab.ts';
 import { quorumOf, shortZxid } from '../../../../api/lab-display.ts';
 import type { LabKeeper, LabPicture } from '../../../../api/lab-picture.ts';
+import { Waits } from '../common/waits.tsx';
 import { Ring } from './ring.tsx';
 import { FiredWatches, Sessions } from './sessions.tsx';
 import { t } from './texts.ts';
@@ -32,6 +33,8 @@ export function ZooKeeperView({ picture }: { picture: LabPicture }) {
       <section class="card">
         <h2 class="lab-status">{statusOf(picture, leader)}</h2>
         <Ring picture={picture} leader={leader} />
+        {/* Without a leader, the heading gives the reason. */}
+        {leader?.mode === 'leader' && <Waits waits={picture.ensembleWaits} />}
         {(sessions.length > 0 || panels.has('writes')) && <Sessions picture={picture} />}
         <small>{t.notation}</small>
       </section>
