@@ -1,6 +1,7 @@
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
 import type { Env } from '../env/env.ts';
 import { Lab } from './cluster/lab.ts';
+import { withOwnPortsOnly } from './cluster/own-ports.ts';
 import { labConsoleOptions } from './lab-console.ts';
 
 /** 0 picks free ports. */
@@ -18,7 +19,8 @@ export interface RunningLab {
 }
 
 /** Starts a disposable cluster, and a console with the calls that control it. Both listen only on loopback. */
-export async function startLab(env: Env, options: LabOptions): Promise<RunningLab> {
+export async function startLab(real: Env, options: LabOptions): Promise<RunningLab> {
+  const env = { ...real, net: withOwnPortsOnly(real.net) };
   const lab = await Lab.open(env, { broker: options.kafkaPort, zookeeper: options.zookeeperPort });
   const { bootstrapServers, zookeeperConnect } = lab.blueprint;
   let served: RunningConsole | undefined;

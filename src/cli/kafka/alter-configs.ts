@@ -2,9 +2,9 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigChange } from '../../clients/kafka/admin/configs.ts';
 import type { QuotaEntity } from '../../clients/kafka/admin/quotas.ts';
 import type { ScramAlteration, ScramMechanism } from '../../clients/kafka/admin/scram-credentials.ts';
-import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { HIDDEN } from '../../security/secret-settings.ts';
 import { strayKeys, strayKeysMessage } from '../../security/stray-settings.ts';
+import { streamsOf, type ToolEnv } from '../common/tool-env.ts';
 import { illegalArgument, JavaError } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
 import { loadProperties } from '../tool/client-settings.ts';
@@ -43,9 +43,9 @@ function parsePairs(text: string): [string, string][] {
   });
 }
 
-export function parseChanges(options: ConfigsOptions): Changes {
+export function parseChanges(env: ToolEnv, options: ConfigsOptions): Changes {
   const file = options.text('add-config-file');
-  const added = file === undefined ? new Map<string, string>() : loadProperties(createNodeEnv(), file);
+  const added = file === undefined ? new Map<string, string>() : loadProperties(env, file);
   // Reject stray lines, which the broker would store as keys and quote in errors.
   const [stray] = strayKeys(added, (key) => /^(?:[a-z_]+|\w[\w-]*\.[\w.-]+)$/.test(key));
   if (stray !== undefined) throw illegalArgument(`${file}: ${strayKeysMessage(stray[1])}`);
@@ -53,7 +53,7 @@ export function parseChanges(options: ConfigsOptions): Changes {
   for (const [key, value] of text === undefined ? [] : parsePairs(text)) added.set(key, value);
   const format = added.get('message.format.version');
   if (format !== undefined) {
-    console.log(
+    streamsOf(env).out(
       `WARNING: message.format.version=${format} is deprecated, and has no effect with a broker protocol of 3.0 or later, or one older than this format. Remove the setting.`,
     );
   }
@@ -65,7 +65,12 @@ export function parseChanges(options: ConfigsOptions): Changes {
 }
 
 /** Applies the changes of `--alter` and prints a confirmation. Throws {@link JavaError}. */
-export async function alterConfigs(admin: Admin, changes: Changes, entities: ConfigEntities): Promise<void> {
+export async function alterConfigs(
+  env: ToolEnv,
+  admin: Admin,
+  changes: Changes,
+  entities: ConfigEntities,
+): Promise<void> {
   const [type = ''] = entities.types;
   const [name = ''] = entities.names;
   if (type === 'users' || type === 'clients') await alterUsers(admin, entities, changes);
@@ -73,8 +78,8 @@ export async function alterConfigs(admin: Admin, changes: Changes, entities: Con
   else if (type === 'brokers') await alterBroker(admin, name, changes);
   else if (type === 'broker-loggers') await alterLoggers(admin, name, changes);
   else await alterResource(admin, { type, name }, changes);
-  if (name === '') console.log(`Completed updating default config for ${type} in the cluster.`);
-  else console.log(`Completed updating config for ${type.slice(0, -1)} ${name}.`);
+  if (name === '') streamsOf(env).out(`Completed updating default config for ${type} in the cluster.`);
+  else streamsOf(env).out(`Completed updating config for ${type.slice(0, -1)} ${name}.`);
 }
 
 function changeList({ added, deleted }: Changes): ConfigChange[] {

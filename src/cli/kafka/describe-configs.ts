@@ -3,6 +3,7 @@ import { hashOrder, javaStringHash, stringHashOrder } from '../../base/java-hash
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { QuotaEntity } from '../../clients/kafka/admin/quotas.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { streamsOf, type ToolEnv } from '../common/tool-env.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
 import { type ConfigEntities, entriesOf, quotaFilter } from './config-resources.ts';
@@ -10,37 +11,43 @@ import { inFuture } from './group-command.ts';
 
 /** Prints the configurations, quotas and credentials that `--describe` asks for. */
 export async function describeConfigs(
+  env: ToolEnv,
   admin: Admin,
   options: ConfigsOptions,
   entities: ConfigEntities,
 ): Promise<void> {
   const [type = ''] = entities.types;
   if (type === 'users' || type === 'clients') {
-    await describeQuotas(admin, entities);
+    await describeQuotas(env, admin, entities);
     const isOfUsers = !entities.types.includes('clients') && !entities.names.includes('');
-    if (isOfUsers) await describeCredentials(admin, entities.names);
+    if (isOfUsers) await describeCredentials(env, admin, entities.names);
   } else if (type === 'ips') {
-    await describeQuotas(admin, entities);
+    await describeQuotas(env, admin, entities);
   } else {
-    await describeResources(admin, entities, options.has('all'));
+    await describeResources(env, admin, entities, options.has('all'));
   }
 }
 
-async function describeResources(admin: Admin, entities: ConfigEntities, all: boolean): Promise<void> {
+async function describeResources(
+  env: ToolEnv,
+  admin: Admin,
+  entities: ConfigEntities,
+  all: boolean,
+): Promise<void> {
   const { types, names } = entities;
   const [type = ''] = types;
   const [given] = names;
   if (type === 'groups' && given !== undefined && !(await allNames(admin, type)).includes(given)) {
-    console.log(`The group '${given}' doesn't exist and doesn't have dynamic config.`);
+    streamsOf(env).out(`The group '${given}' doesn't exist and doesn't have dynamic config.`);
     return;
   }
   for (const name of given === undefined ? await allNames(admin, type) : [given]) {
-    if (name === '') console.log(`Default configs for ${type} in the cluster are:`);
-    else console.log(`${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${name} are:`);
+    if (name === '') streamsOf(env).out(`Default configs for ${type} in the cluster are:`);
+    else streamsOf(env).out(`${all ? 'All' : 'Dynamic'} configs for ${type.slice(0, -1)} ${name} are:`);
     for (const entry of await entriesOf(admin, { type, name }, { all, includeSynonyms: true })) {
       const synonyms = entry.synonyms.map(({ source, name, value }) => `${source}:${name}=${value}`);
       const shown = `{${synonyms.join(', ')}}`;
-      console.log(`  ${entry.name}=${entry.value} sensitive=${entry.isSensitive} synonyms=${shown}`);
+      streamsOf(env).out(`  ${entry.name}=${entry.value} sensitive=${entry.isSensitive} synonyms=${shown}`);
     }
   }
 }
@@ -79,7 +86,7 @@ const WORDS: readonly (readonly [string, string])[] = [
   ['ip', 'ip'],
 ];
 
-async function describeQuotas(admin: Admin, entities: ConfigEntities): Promise<void> {
+async function describeQuotas(env: ToolEnv, admin: Admin, entities: ConfigEntities): Promise<void> {
   const found = await inFuture(
     admin.describeClientQuotas({ components: quotaFilter(entities), strict: true }),
   );
@@ -92,19 +99,19 @@ async function describeQuotas(admin: Admin, entities: ConfigEntities): Promise<v
     const values = stringHashOrder(Object.keys(quotas)).map(
       (name) => `${name}=${javaDoubleText(quotas[name] ?? 0)}`,
     );
-    console.log(`Quota configs for ${who.join(', ')} are ${values.join(', ')}`);
+    streamsOf(env).out(`Quota configs for ${who.join(', ')} are ${values.join(', ')}`);
   }
 }
 
-async function describeCredentials(admin: Admin, users: readonly string[]): Promise<void> {
+async function describeCredentials(env: ToolEnv, admin: Admin, users: readonly string[]): Promise<void> {
   const described = admin.describeUserScramCredentials(users.length === 0 ? {} : { users });
   for (const [user, outcome] of await inFuture(described.settled())) {
     if (!(outcome instanceof KafkaError)) {
       const texts = outcome.map(({ mechanism, iterations }) => `${mechanism}=iterations=${iterations}`);
-      console.log(`SCRAM credential configs for user-principal '${user}' are ${texts.join(', ')}`);
+      streamsOf(env).out(`SCRAM credential configs for user-principal '${user}' are ${texts.join(', ')}`);
     } else if (outcome.code !== 'RESOURCE_NOT_FOUND') {
       const text = asJavaError(outcome).toJavaString();
-      console.log(
+      streamsOf(env).out(
         `Error retrieving SCRAM credential configs for user-principal '${user}': ExecutionException: ${text}`,
       );
     }

@@ -4,12 +4,12 @@
  */
 
 import { propertiesOrder } from '../../base/java-hash.ts';
-import type { Env } from '../../env/env.ts';
 import { clientSessions } from '../../kafka/zk/client-session.ts';
 import { ConfigStore } from '../../kafka/zk/config-store.ts';
 import { ZkConnection } from '../../kafka/zk/zk-connection.ts';
 import { defaultEntity, desanitize, sanitize } from '../../kafka/zk/znodes/entity-config.ts';
 import { credentialText, SCRAM, saltPassword } from '../../security/sasl/scram-credential.ts';
+import { streamsOf, type ToolEnv } from '../common/tool-env.ts';
 import { securityOfTool } from '../common/zookeeper-access.ts';
 import { illegalArgument } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
@@ -22,7 +22,11 @@ const entityOf = (name: string): string => (name === '' ? defaultEntity : saniti
 const shown = (entity: string): string =>
   entity === defaultEntity ? 'default user-principal' : `user-principal '${desanitize(entity)}'`;
 
-async function withConfigs(env: Env, options: ConfigsOptions, work: (configs: ConfigStore) => Promise<void>) {
+async function withConfigs(
+  env: ToolEnv,
+  options: ConfigsOptions,
+  work: (configs: ConfigStore) => Promise<void>,
+) {
   const security = await securityOfTool(env, options.text('zk-tls-config-file'));
   const sessions = clientSessions(env, {
     connectString: options.required('zookeeper'),
@@ -37,7 +41,7 @@ async function withConfigs(env: Env, options: ConfigsOptions, work: (configs: Co
 
 /** Describes one user, or all users that have configs. */
 export function describeStoredUsers(
-  env: Env,
+  env: ToolEnv,
   options: ConfigsOptions,
   name: string | undefined,
 ): Promise<void> {
@@ -46,14 +50,14 @@ export function describeStoredUsers(
       const config = await configs.get('users', entity);
       if (config.size === 0 && name === undefined) continue;
       const pairs = propertiesOrder(config.keys()).map((key) => `${key}=${config.get(key)}`);
-      console.log(`Configs for ${shown(entity)} are ${pairs.join(',')}`);
+      streamsOf(env).out(`Configs for ${shown(entity)} are ${pairs.join(',')}`);
     }
   });
 }
 
 /** `changes` must contain only SCRAM credentials. */
 export function alterStoredUser(
-  env: Env,
+  env: ToolEnv,
   options: ConfigsOptions,
   names: readonly string[],
   changes: Changes,
@@ -72,6 +76,6 @@ export function alterStoredUser(
     checkDeleted(changes.deleted, [...before.keys()]);
     const after = new Map([...before, ...added].filter(([key]) => !changes.deleted.includes(key)));
     await configs.setOrRemove('users', entity, after, before);
-    console.log(`Completed updating config for entity: ${shown(entity)}.`);
+    streamsOf(env).out(`Completed updating config for entity: ${shown(entity)}.`);
   });
 }

@@ -20,6 +20,7 @@ import { loadZooCfg } from '../common/load-zoo-cfg.ts';
 import { isSafeToSource, readEnvironment } from '../common/shell-files.ts';
 import { waitUntil } from '../common/wait-until.ts';
 import { defaultConfigDir } from '../common/zookeeper-config-dir.ts';
+import { clientPortLine, modeLine, srvrField } from '../common/zookeeper-status.ts';
 import { outputFile } from '../process/daemon.ts';
 import { killCommand, type LocalServer, stopServer } from '../process/local-servers.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreground.ts';
@@ -265,10 +266,7 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
   const clientPort = isSecure ? (config.secureClientPort ?? 0) : config.clientPort;
   const address = isSecure ? config.secureClientPortAddress : config.clientPortAddress;
   const clientAddress = address ?? 'localhost';
-  if (!invocation.json)
-    console.log(
-      `Client port found: ${clientPort}. Client address: ${clientAddress}. Client SSL: ${isSecure}.`,
-    );
+  if (!invocation.json) console.log(clientPortLine(clientPort, clientAddress, isSecure));
   const security = isSecure ? await statusSecurity(env, invocation) : {};
   const text = await fourLetterWord(
     env,
@@ -281,12 +279,11 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
         `TLS handshake failed: ${error.message}: set the client's key store and trust store with -Dzookeeper.ssl.* in CLIENT_JVMFLAGS`,
       ),
   );
-  const lineOf = (name: string) => text?.match(new RegExp(`^${name}: (.*)$`, 'm'))?.[1] ?? null;
-  const mode = lineOf('Mode');
+  const mode = srvrField(text, 'Mode');
   if (invocation.json) {
     const [version, zxid] = [
-      lineOf('Zookeeper version')?.replace(FULL_VERSION, SERVER_VERSION) ?? null,
-      lineOf('Zxid'),
+      srvrField(text, 'Zookeeper version')?.replace(FULL_VERSION, SERVER_VERSION) ?? null,
+      srvrField(text, 'Zxid'),
     ];
     console.log(
       JSON.stringify({ clientAddress, clientPort, running: text !== undefined, mode, version, zxid }),
@@ -299,7 +296,7 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
         `The server is up, but has not joined a majority yet. Start more than half of the servers ${voters}, and check that they can reach each other.`,
       );
     }
-    console.log(mode === null ? 'Error contacting service. It is probably not running.' : `Mode: ${mode}`);
+    console.log(modeLine(mode));
   }
   return mode === null ? 1 : 0;
 }

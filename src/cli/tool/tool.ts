@@ -126,16 +126,16 @@ export function forbidBeside<Name extends string>(
 }
 
 /** Formats an error that a tool did not handle, without the final newline. */
-export type FailureText = (error: JavaError) => string;
+export type FailureText = (error: JavaError, args: readonly string[]) => string;
 
 /** The JVM's output for an uncaught exception. All three formats omit stack frames. */
-export const uncaught: FailureText = (error) => `Exception in thread "main" ${error.toTrace()}`;
+export const uncaught = (error: JavaError): string => `Exception in thread "main" ${error.toTrace()}`;
 
 /** The message, then the stack trace. */
-export const messageAndTrace: FailureText = (error) => `${error.message}\n${error.toTrace()}\n`;
+export const messageAndTrace = (error: JavaError): string => `${error.message}\n${error.toTrace()}\n`;
 
 /** The message alone. */
-export const messageOnly: FailureText = (error) => error.message;
+export const messageOnly = (error: JavaError): string => error.message;
 
 /** A tool that also runs in the lab's terminal. Without `env`, it uses this process. */
 export interface Tool {
@@ -146,10 +146,11 @@ export interface Tool {
 /** Runs a tool with this process's arguments and sets the exit code (default 0). */
 export async function runTool(main: Tool['main'], failure: FailureText): Promise<void> {
   prepareProcess();
+  const args = process.argv.slice(2);
   try {
-    process.exitCode = (await main(process.argv.slice(2))) ?? 0;
+    process.exitCode = (await main(args)) ?? 0;
   } catch (error) {
-    const { stdout, stderr, exitCode } = await exitFor(error, failure);
+    const { stdout, stderr, exitCode } = await exitFor(error, failure, args);
     if (stdout !== '') process.stdout.write(stdout);
     process.stderr.write(stderr);
     process.exitCode = exitCode;
@@ -157,12 +158,16 @@ export async function runTool(main: Tool['main'], failure: FailureText): Promise
 }
 
 /** The exit of a tool that has thrown. `failure` formats errors with a Java class. Others are bugs or system errors. */
-export async function exitFor(error: unknown, failure: FailureText): Promise<ToolExit> {
+export async function exitFor(
+  error: unknown,
+  failure: FailureText,
+  args: readonly string[],
+): Promise<ToolExit> {
   if (error instanceof ToolExit) return error;
   // Imported late, so that the clients are not loaded just for error handling.
   const { asJavaError } = await import('../java/kafka-failure.ts');
   const known = asJavaError(error);
   return new ToolExit(1, {
-    stderr: `${known instanceof JavaError ? failure(known) : describeFailure(error)}\n`,
+    stderr: `${known instanceof JavaError ? failure(known, args) : describeFailure(error)}\n`,
   });
 }

@@ -1,25 +1,26 @@
 import { addressOf, isLoopback } from '../../base/address.ts';
 import type { LabServer } from '../../console/api/lab.ts';
+import type { TerminalHint } from '../../console/api/lab-terminal.ts';
 import type { Net } from '../../env/net.ts';
 import { LOOPBACK } from '../../testkit/loopback/held-ports.ts';
+import { notInLab } from '../cluster/own-ports.ts';
 
 type Server = Pick<LabServer, 'role' | 'id' | 'address' | 'state'>;
 
 export const USUAL_PORTS = { zookeeper: 2181, broker: 9092 } as const;
 
 const portOf = ({ address }: Server): number => Number(address.split(':').at(-1));
-const usualPortOf = ({ role, id }: Server): number => USUAL_PORTS[role] + id - 1;
+export const usualPortOf = ({ role, id }: Server): number => USUAL_PORTS[role] + id - 1;
 
-/** In the terminal, each server also has the port that tutorials use, whichever port it listens on. */
+/** In the terminal, each server has every host name, and also the port that tutorials use, whichever port it listens on. */
 export class Addresses {
-  private readonly servers: readonly Server[];
+  readonly servers: readonly Server[];
 
   constructor(servers: readonly Server[]) {
     this.servers = servers;
   }
 
-  find(host: string, port: number): Server | undefined {
-    if (!isLoopback(host)) return undefined;
+  find(port: number): Server | undefined {
     const { servers } = this;
     return (
       servers.find((each) => portOf(each) === port) ?? servers.find((each) => usualPortOf(each) === port)
@@ -33,19 +34,19 @@ export class Addresses {
   }
 
   /** A network with only the lab's servers, so that a typed command reaches nothing else on this machine or beyond. */
-  restrict(net: Net, onUnknown: (address: string) => void): Net {
-    const failure = (code: string, subject: string): Error =>
-      Object.assign(new Error(`${subject} is not a server of the lab`), { code });
+  restrict(net: Net, explain: (hint: TerminalHint) => void): Net {
     return {
-      listen: () => Promise.reject(failure('EACCES', 'a command')),
+      listen: () => Promise.reject(notInLab('EACCES', 'a command')),
       hostname: () => 'localhost',
-      resolve: (host) =>
-        isLoopback(host) ? Promise.resolve([LOOPBACK]) : Promise.reject(failure('ENOTFOUND', host)),
+      resolve: async () => [LOOPBACK],
       connect: async (options) => {
-        const server = this.find(options.host, options.port);
-        if (server !== undefined) return net.connect({ ...options, host: LOOPBACK, port: portOf(server) });
-        onUnknown(addressOf(options));
-        throw failure(isLoopback(options.host) ? 'ECONNREFUSED' : 'ENOTFOUND', addressOf(options));
+        const server = this.find(options.port);
+        if (server === undefined) {
+          explain({ code: 'unknownAddress', subject: addressOf(options) });
+          throw notInLab('ECONNREFUSED', addressOf(options));
+        }
+        if (!isLoopback(options.host)) explain({ code: 'anyHost', subject: options.host });
+        return net.connect({ ...options, host: LOOPBACK, port: portOf(server) });
       },
     };
   }

@@ -1,3 +1,4 @@
+import { kafkaConfigs } from '../../cli/commands/kafka-configs.ts';
 import { kafkaConsoleConsumer } from '../../cli/commands/kafka-console-consumer.ts';
 import { kafkaConsoleProducer } from '../../cli/commands/kafka-console-producer.ts';
 import { kafkaConsumerGroups } from '../../cli/commands/kafka-consumer-groups.ts';
@@ -6,6 +7,9 @@ import { runZkCli } from '../../cli/commands/zk-cli.ts';
 import type { ToolEnv } from '../../cli/common/tool-env.ts';
 import { zooKeeperProperties } from '../../cli/common/zookeeper-access.ts';
 import { type FailureText, messageOnly } from '../../cli/tool/tool.ts';
+import type { TerminalHint } from '../../console/api/lab-terminal.ts';
+import type { Addresses } from './addresses.ts';
+import { printProcesses, printZooKeeperStatus } from './server-status.ts';
 import { withoutZkCliPrompt } from './shell-line.ts';
 
 /** Resolves to undefined at the end of the input. */
@@ -15,7 +19,9 @@ export interface Command {
   readonly name: string;
   readonly readsInput: boolean;
   readonly failure: FailureText;
-  main(args: readonly string[], env: ToolEnv, readLine: ReadLine): Promise<unknown>;
+  /** Says how it differs from the real command. */
+  readonly note?: TerminalHint['code'];
+  main(args: readonly string[], env: ToolEnv, readLine: ReadLine, addresses: Addresses): Promise<unknown>;
 }
 
 const zkCli: Command = {
@@ -41,8 +47,25 @@ const zkCli: Command = {
 export const zooKeeperShell: Command = {
   ...zkCli,
   name: 'zookeeper-shell.sh',
-  main: (args, env, readLine) =>
-    zkCli.main(args[0]?.startsWith('-') === false ? ['-server', ...args] : args, env, readLine),
+  main: (args, ...rest) =>
+    zkCli.main(args[0]?.startsWith('-') === false ? ['-server', ...args] : args, ...rest),
+};
+
+/** Only `status`. */
+export const zkServer: Command = {
+  name: 'zkServer.sh',
+  readsInput: false,
+  failure: messageOnly,
+  note: 'allServers',
+  main: (_args, env, _readLine, addresses) => printZooKeeperStatus(env, addresses),
+};
+
+export const jps: Command = {
+  name: 'jps',
+  readsInput: false,
+  failure: messageOnly,
+  note: 'noProcessIds',
+  main: async (args, env, _readLine, addresses) => printProcesses(args, env, addresses),
 };
 
 export const COMMANDS: readonly Command[] = [
@@ -52,6 +75,9 @@ export const COMMANDS: readonly Command[] = [
   { name: 'kafka-console-producer.sh', readsInput: true, ...kafkaConsoleProducer },
   { name: 'kafka-console-consumer.sh', readsInput: false, ...kafkaConsoleConsumer },
   { name: 'kafka-consumer-groups.sh', readsInput: false, ...kafkaConsumerGroups },
+  { name: 'kafka-configs.sh', readsInput: false, ...kafkaConfigs },
+  zkServer,
+  jps,
 ];
 
 /** `bin/zkCli`, `zkCli.cmd` and `zkCli.sh` all mean `zkCli.sh`. */
@@ -60,5 +86,5 @@ export function scriptName(word: string): string {
 }
 
 export function findCommand(word: string): Command | undefined {
-  return COMMANDS.find(({ name }) => name === scriptName(word));
+  return COMMANDS.find(({ name }) => scriptName(name) === scriptName(word));
 }

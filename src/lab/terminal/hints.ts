@@ -3,10 +3,10 @@ import { closestWord } from '../../base/closest-word.ts';
 import { COMMAND_NAMES } from '../../cli/zk-shell/shell.ts';
 import { MAX_PARTITIONS, type TerminalHint } from '../../console/api/lab-terminal.ts';
 import { type Addresses, USUAL_PORTS } from './addresses.ts';
-import { COMMANDS, findCommand, scriptName, zooKeeperShell } from './commands.ts';
+import { COMMANDS, findCommand, scriptName, zkServer, zooKeeperShell } from './commands.ts';
 import { lineOf } from './shell-line.ts';
 
-const SERVER_SCRIPT = /^(?:zkServer|(?:kafka|zookeeper)-server-(?:start|stop)|jps|kill|systemctl)\.sh$/;
+const SERVER_SCRIPT = /^(?:(?:kafka|zookeeper)-server-(?:start|stop)|kill|systemctl)\.sh$/;
 
 const ADDRESS_OPTIONS = [
   ['bootstrap-server', 'broker'],
@@ -22,6 +22,7 @@ const FILE_OPTIONS = [
   'formatter-config',
   'reader-config',
   'from-file',
+  'add-config-file',
 ];
 /** Options and settings that change how the console producer chooses partitions. */
 const PARTITIONING = /batch[-.]size|max-partition-memory-bytes|parse\.key=true|partitioner\.class/;
@@ -35,7 +36,9 @@ export const HELP: TerminalHint = {
     'kafka-console-producer.sh --broker-list localhost:9092 --topic first --batch-size 1',
     'kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic first --group readers --from-beginning',
     'kafka-consumer-groups.sh --bootstrap-server localhost:9092 --describe --group readers',
+    'kafka-configs.sh --bootstrap-server localhost:9092 --describe --topic orders',
     'zkCli.sh -server localhost:2181',
+    'zkServer.sh status',
   ],
 };
 
@@ -61,13 +64,13 @@ export function unknownCommandHint(words: readonly string[]): TerminalHint {
 interface Argument {
   readonly value: string;
   /** The whole line, with another value. */
-  lineWith(value: string): string;
+  wordsWith(value: string): string[];
 }
 
 function argumentAt(words: readonly string[], index: number, prefix = ''): Argument | undefined {
   const value = words[index]?.slice(prefix.length);
   if (value === undefined || value.startsWith('-')) return undefined;
-  return { value, lineWith: (other) => lineOf(words.with(index, prefix + other)) };
+  return { value, wordsWith: (other) => words.with(index, prefix + other) };
 }
 
 /** The value of `--name value` or `--name=value`. The command itself validates its options. */
@@ -80,6 +83,8 @@ export function optionIn(words: readonly string[], name: string): Argument | und
 }
 
 export function argumentHint(words: readonly string[], addresses: Addresses): TerminalHint | undefined {
+  if (findCommand(words[0] ?? '') === zkServer && !words.includes('status'))
+    return { code: 'serverCommand', subject: lineOf(words), suggestions: ['zkServer.sh status'] };
   const partitions = Number(optionIn(words, 'partitions')?.value ?? 0);
   const assigned = optionIn(words, 'replica-assignment')?.value.match(/[^,]+/g)?.length ?? 0;
   if (partitions > MAX_PARTITIONS || assigned > MAX_PARTITIONS) return { code: 'tooManyPartitions' };
@@ -90,14 +95,19 @@ export function argumentHint(words: readonly string[], addresses: Addresses): Te
   );
 }
 
+/** Removes the chroot from `--zookeeper`, because the lab's Kafka has none. */
+export function withoutChroot(words: readonly string[]): { words: readonly string[]; chroot?: string } {
+  const zookeeper = optionIn(words, 'zookeeper');
+  const [, hosts = '', chroot] = /^([^/]+)(\/[^/].*)$/.exec(zookeeper?.value ?? '') ?? [];
+  return zookeeper === undefined || chroot === undefined
+    ? { words }
+    : { words: zookeeper.wordsWith(hosts), chroot };
+}
+
 /** Advice for a command that runs, but with another result than tutorials show. */
 export function adviceFor(words: readonly string[], isProducer: boolean): TerminalHint | undefined {
   const fileOption = FILE_OPTIONS.find((name) => optionIn(words, name) !== undefined);
   if (fileOption !== undefined) return { code: 'noFiles', subject: `--${fileOption}` };
-  const zookeeper = optionIn(words, 'zookeeper');
-  const [, hosts = '', chroot] = /^([^/]+)(\/[^/].*)$/.exec(zookeeper?.value ?? '') ?? [];
-  if (zookeeper !== undefined && chroot !== undefined)
-    return { code: 'noChroot', subject: chroot, suggestions: [zookeeper.lineWith(hosts)] };
   return !isProducer || words.some((word) => PARTITIONING.test(word))
     ? undefined
     : { code: 'stickyPartition' };
@@ -112,13 +122,12 @@ function addressHint(
   const subject = argument.value;
   const servers = subject.split(',').flatMap((address) => {
     // A listener's name may precede the address, and a chroot may follow it.
-    const [, host = '', port = USUAL_PORTS[role]] =
-      /^(?:\w+:\/\/)?([^/]*?)(?::(\d+))?(?:\/|$)/.exec(address.trim()) ?? [];
-    const server = addresses.find(host, Number(port));
+    const [, port = USUAL_PORTS[role]] = /^(?:\w+:\/\/)?[^/]*?(?::(\d+))?(?:\/|$)/.exec(address.trim()) ?? [];
+    const server = addresses.find(Number(port));
     return server?.role === role ? [server] : [];
   });
   if (servers.some(({ state }) => state !== 'down')) return undefined;
   const other = addresses.suggest(role);
-  const suggestions = other === subject ? [] : [argument.lineWith(other)];
+  const suggestions = other === subject ? [] : [lineOf(argument.wordsWith(other))];
   return { code: servers.length === 0 ? 'unknownAddress' : 'serverDown', subject, suggestions };
 }

@@ -1,6 +1,7 @@
 import { describeFailure } from '../../cli/common/failure.ts';
 import type { Streams, ToolEnv } from '../../cli/common/tool-env.ts';
 import { exitFor } from '../../cli/tool/tool.ts';
+import type { TerminalHint } from '../../console/api/lab-terminal.ts';
 import { MemoryDisk } from '../../env/memory/memory-disk.ts';
 import { type Tls, TlsError } from '../../env/tls.ts';
 import type { ClientProcess } from '../cluster/sample-clients.ts';
@@ -60,9 +61,9 @@ export class Job {
   async run(args: readonly string[]): Promise<void> {
     this.deps.reset.addEventListener('abort', this.onReset);
     try {
-      await this.command.main(args, this.createEnv(), (prompt) => this.readLine(prompt));
+      await this.command.main(args, this.createEnv(), (prompt) => this.readLine(prompt), this.deps.addresses);
     } catch (error) {
-      const { stdout, stderr } = await exitFor(error, this.command.failure);
+      const { stdout, stderr } = await exitFor(error, this.command.failure, args);
       this.screen?.write(stdout);
       if (stderr !== '') this.screen?.error(stderr.trimEnd());
       this.explainTimeout(stdout + stderr);
@@ -133,10 +134,11 @@ export class Job {
   private createEnv(): ToolEnv {
     const { clock, timers, random, log, net } = this.deps.client.env;
     const disk = new MemoryDisk(clock);
-    const reported = new Set<string>();
-    const onUnknown = (subject: string): void => {
-      if (!reported.has(subject)) this.screen?.hint({ code: 'unknownAddress', subject });
-      reported.add(subject);
+    const reported = new Set<string | undefined>();
+    const explain = (hint: TerminalHint): void => {
+      if (hint.code === 'anyHost') this.screen?.hintOnce(hint);
+      else if (!reported.has(hint.subject)) this.screen?.hint(hint);
+      reported.add(hint.subject);
     };
     return {
       clock,
@@ -145,7 +147,7 @@ export class Job {
       log,
       disk,
       tls: NO_TLS,
-      net: this.deps.addresses.restrict(net, onUnknown),
+      net: this.deps.addresses.restrict(net, explain),
       streams: this.createStreams(),
       variables: {},
       configSources: { readFile: (path) => disk.readFile(path), variable: () => undefined },

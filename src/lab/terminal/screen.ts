@@ -14,6 +14,7 @@ export class Screen {
   /** Standard output after its last line break, such as a prompt. */
   openLine = '';
   private readonly nextId: () => number;
+  private readonly explained = new Set<TerminalHint['code']>();
   private lines: TerminalLine[] = [];
 
   constructor(nextId: () => number) {
@@ -43,6 +44,12 @@ export class Screen {
 
   hint(hint: TerminalHint): void {
     this.add({ kind: 'hint', ...hint });
+  }
+
+  /** Does nothing if this tab has had a hint with the same code. */
+  hintOnce(hint: TerminalHint): void {
+    if (!this.explained.has(hint.code)) this.hint(hint);
+    this.explained.add(hint.code);
   }
 
   clear(): void {

@@ -2,8 +2,8 @@ import { type CommandSubject, MAX_LINES } from '../../console/api/lab-terminal.t
 import { ConsoleError } from '../../console/server/common/console-error.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { Addresses } from './addresses.ts';
-import { findCommand } from './commands.ts';
-import { adviceFor, argumentHint, HELP, optionIn, unknownCommandHint } from './hints.ts';
+import { findCommand, jps } from './commands.ts';
+import { adviceFor, argumentHint, HELP, optionIn, unknownCommandHint, withoutChroot } from './hints.ts';
 import { Job } from './job.ts';
 import type { Screen } from './screen.ts';
 import { wordsOf } from './shell-line.ts';
@@ -102,8 +102,9 @@ export class Tab {
     else if (words.length > 0) this.start(words, cluster);
   }
 
-  private start(words: readonly string[], cluster: LabCluster): void {
+  private start(typed: readonly string[], cluster: LabCluster): void {
     const { screen } = this;
+    const { words, chroot } = withoutChroot(typed);
     const [name = '', ...args] = words;
     const command = findCommand(name);
     const addresses = new Addresses(cluster.state().servers);
@@ -112,8 +113,12 @@ export class Tab {
     // A command for a stopped server still runs, to show how a client retries.
     if (command === undefined || (hint !== undefined && hint.code !== 'serverDown')) return;
     const system = command.name.startsWith('kafka-') ? 'Kafka' : 'ZooKeeper';
-    this.last = { system, topic: optionIn(words, 'topic')?.value, reset: cluster.closed };
-    const writesTo = command.name.startsWith('kafka-console-producer') ? this.last.topic : undefined;
+    const isOfTopic = optionIn(words, 'entity-type')?.value === 'topics';
+    const topic = optionIn(words, isOfTopic ? 'entity-name' : 'topic')?.value;
+    if (command !== jps) this.last = { system, topic, reset: cluster.closed };
+    const writesTo = command.name.startsWith('kafka-console-producer') ? topic : undefined;
+    if (command.note !== undefined) screen.hintOnce({ code: command.note });
+    if (chroot !== undefined) screen.hintOnce({ code: 'noChroot', subject: chroot });
     const advice = adviceFor(words, writesTo !== undefined);
     if (advice !== undefined) screen.hint(advice);
     const client = cluster.spawn(`terminal-${this.id}`, writesTo);

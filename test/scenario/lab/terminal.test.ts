@@ -10,6 +10,7 @@ const TOPICS = 'kafka-topics.sh --zookeeper localhost:2181';
 const BROKERS = 'localhost:9092,localhost:9093';
 const PRODUCER = `kafka-console-producer.sh --broker-list ${BROKERS}`;
 const CONSUMER = `kafka-console-consumer.sh --bootstrap-server ${BROKERS}`;
+const CONFIGS = `kafka-configs.sh --bootstrap-server ${BROKERS}`;
 const GROUPS = `kafka-consumer-groups.sh --bootstrap-server ${BROKERS}`;
 
 let lab: Awaited<ReturnType<typeof openSimulatedLab>>;
@@ -19,6 +20,8 @@ before(async () => {
   // The commands import these late, which would take real time while the simulated time runs.
   for (const name of [
     'kafka/topics',
+    'kafka/configs',
+    'kafka/stored-users',
     'kafka/consumer-groups',
     'kafka/zookeeper-groups',
     'console/console-producer',
@@ -96,7 +99,7 @@ test('a command prints its usage, warnings and errors in its tab', async () => {
     ['kafka-topics.sh –list', /write --list\nChoose one action/],
     ['kafka-console-consumer.sh –topic', /write --topic/],
     [`${TOPICS} --create --topic a.b --replication-factor 4`, /WARNING.*InvalidReplicationFactorException/s],
-    [`${TOPICS}/kafka --list`, /check the address and its chroot/],
+    [`${TOPICS}/kafka --list`, /^\[noChroot\]\n.*orders/s],
     [`${GROUPS} --describe --group none`, /'none' does not exist/],
     [`${GROUPS} --delete --group none`, /could not be deleted/],
     [`${reset} --to-offset 99999`, /dry run.*higher than latest.*NEW-OFFSET/s],
@@ -147,6 +150,10 @@ test('a command sees no file or variable of this machine', async (t) => {
     /Unable to read/,
   );
   assert.match(await tab.run(`zkCli.sh -client-configuration '${file}'`), /no such file/);
+  assert.match(
+    await tab.run(`${CONFIGS} --alter --topic clicks --add-config-file '${file}'`),
+    /NoSuchFileException/,
+  );
   const settings = [
     'config.providers=file',
     'config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider',
@@ -156,10 +163,58 @@ test('a command sees no file or variable of this machine', async (t) => {
   assert.match(await tab.run(`${PRODUCER} --topic clicks ${args}`), /The text is used as written/);
 });
 
+test("lines with a tutorial's host names run, with one hint", async () => {
+  const tab = await openTab();
+  assert.equal(
+    await tab.run('kafka-topics.sh --zookeeper cluster1:2181,cluster2:2181 --create --topic hosts'),
+    '[anyHost]\nCreated topic hosts.',
+  );
+  await tab.run('kafka-console-producer.sh --broker-list 192.0.2.1:9092 --topic hosts\nhello');
+  await tab.stop('Ctrl-D');
+  for (const address of ['--bootstrap-server kafka1:9093', '--zookeeper cluster3:2181'])
+    assert.match(
+      await tab.run(`kafka-console-consumer.sh ${address} --topic hosts --from-beginning --max-messages 1`),
+      /^hello$/m,
+    );
+  assert.doesNotMatch(await tab.run('zkCli.sh -server zk.example ls /brokers/topics'), /anyHost/);
+  assert.match(await tab.printed(), /hosts/);
+});
+
+test('kafka-configs.sh changes and describes settings and quotas', async () => {
+  const tab = await openTab();
+  for (const [line, expected] of [
+    [
+      'kafka-configs.sh --zookeeper localhost --alter --entity-type topics --entity-name clicks --add-config max.message.bytes=64000',
+      /Completed updating config for topic clicks/,
+    ],
+    [`${CONFIGS} --describe --topic clicks`, /max.message.bytes=64000/],
+    [`${CONFIGS} --alter --user ana --add-config producer_byte_rate=1024`, /Completed/],
+    [
+      'kafka-configs.sh --zookeeper localhost --describe --entity-type users',
+      /'ana' are producer_byte_rate=1024/,
+    ],
+    [`${CONFIGS} --describe --topic a/b`, /with args '--bootstrap-server .* a\/b'/],
+  ] as const)
+    assert.match(await tab.run(line), expected, line);
+});
+
+test('zkServer.sh status and jps show which servers run', async (t) => {
+  const observer = { role: 'zookeeper', id: 4 } as const;
+  t.after(() => lab.call('lab.control', { ...observer, action: 'restart' }));
+  const tab = await openTab();
+  const modes = (await tab.run('bin/zkServer.sh status')).match(/(?<=^Mode: ).*/gm);
+  assert.deepEqual(modes?.sort(), ['follower', 'follower', 'leader', 'observer']);
+  assert.match(await tab.run('jps'), /^\[noProcessIds\](\n218\d QuorumPeerMain){4}(\n909\d Kafka){3}$/);
+  await lab.call('lab.control', { ...observer, action: 'kill' });
+  assert.match(await tab.run('zkServer.sh status'), /2184.*\nError contacting service/);
+  assert.match(await tab.run('jps -lm'), /zookeeper-3\n9092 kafka.Kafka broker-1/);
+  assert.match(await tab.run('jps -x'), /use -l, -m or -q$/);
+});
+
 test('an unknown address gets one hint, also inside zkCli', async () => {
   const tab = await openTab();
-  assert.equal(await tab.run('zkCli.sh -server hadoop102:2181'), '[unknownAddress]');
-  await tab.run('zkCli.sh\nconnect hadoop102:2181');
+  assert.equal(await tab.run('zkCli.sh -server hadoop102:2281'), '[unknownAddress]');
+  await tab.run('zkCli.sh\nconnect hadoop102:2281');
   await lab.advance(5000);
   assert.equal((await tab.printed()).match(/\[unknownAddress\]/g)?.length, 1);
 });

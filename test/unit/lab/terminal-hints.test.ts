@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { adviceFor } from '../../../src/lab/terminal/hints.ts';
+import { adviceFor, withoutChroot } from '../../../src/lab/terminal/hints.ts';
 import { wordsOf } from '../../../src/lab/terminal/shell-line.ts';
 
 test("the hint for a line from a container's shell names the variable in its arguments", () => {
@@ -19,10 +19,12 @@ test('an option gets a hint if it names a file', () => {
   assert.equal(hintFor('--config', 'retention.ms=1'), undefined);
 });
 
-test('--zookeeper with a chroot gets a line without it', () => {
-  const hintFor = (address: string) => adviceFor(['x', '--zookeeper', address, '--list'], false);
-  assert.deepEqual(hintFor('localhost:2181/kafka')?.suggestions, ['x --zookeeper localhost:2181 --list']);
-  assert.equal(hintFor('localhost:2181/'), undefined);
+test('--zookeeper loses its chroot', () => {
+  assert.deepEqual(withoutChroot(['x', '--zookeeper=a:2181,b:2181/kafka']), {
+    words: ['x', '--zookeeper=a:2181,b:2181'],
+    chroot: '/kafka',
+  });
+  assert.equal(withoutChroot(['x', '--zookeeper', 'localhost:2181/']).chroot, undefined);
 });
 
 test('a producer gets a hint about sticky partitioning unless it sets keys or the batch size', () => {

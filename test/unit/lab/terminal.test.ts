@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { Addresses } from '../../../src/lab/terminal/addresses.ts';
 import { argumentHint, unknownCommandHint } from '../../../src/lab/terminal/hints.ts';
 import { Screen } from '../../../src/lab/terminal/screen.ts';
@@ -51,7 +50,7 @@ test('an unknown command gets a line to try instead', () => {
     ['docker exec -it kafka kafka-topics --list', 'unknownCommand', 'kafka-topics --list'],
     ['cd kafka', 'unknownCommand', 'help'],
     ['get /controller', 'zkCliCommand', 'zkCli.sh get /controller'],
-    ['zkServer.sh start', 'serverCommand', undefined],
+    ['kafka-server-start.sh', 'serverCommand', undefined],
   ] as const) {
     const hint = unknownCommandHint(line.split(' '));
     assert.deepEqual([hint.code, hint.suggestions?.[0]], [code, suggestion]);
@@ -60,9 +59,11 @@ test('an unknown command gets a line to try instead', () => {
 
 test('an address gets a hint unless it includes a running server of the right kind', () => {
   for (const [line, code, suggestion] of [
-    ['x --zookeeper hadoop102:2181/kafka --list', 'unknownAddress', 'x --zookeeper localhost:2181 --list'],
+    ['zkServer.sh start', 'serverCommand', 'zkServer.sh status'],
+    ['x --zookeeper hadoop102:2181,[2001:db8::1]:2181'],
+    ['x --zookeeper hadoop102:2281/kafka --list', 'unknownAddress', 'x --zookeeper localhost:2181 --list'],
     ['x --bootstrap-server=localhost:2181', 'unknownAddress', 'x --bootstrap-server=localhost:9093'],
-    ['zookeeper-shell zk:2181 ls /', 'unknownAddress', 'zookeeper-shell localhost:2181 ls /'],
+    ['zookeeper-shell zk:2281 ls /', 'unknownAddress', 'zookeeper-shell localhost:2181 ls /'],
     ['x --broker-list localhost:9092', 'serverDown', 'x --broker-list localhost:9093'],
     ['x --partitions 101', 'tooManyPartitions'],
     [`x --replica-assignment ${Array(101).fill('1:2')}`, 'tooManyPartitions'],
@@ -73,20 +74,6 @@ test('an address gets a hint unless it includes a running server of the right ki
     const hint = argumentHint(line.split(' '), addresses);
     assert.deepEqual([hint?.code, hint?.suggestions?.[0]], [code, suggestion], line);
   }
-});
-
-test("a command reaches the lab's servers at the usual ports, and no other listener", async () => {
-  const sim = new Simulation({ seed: 1 });
-  const { net } = sim.host('lab').env;
-  const unknown: string[] = [];
-  const restricted = addresses.restrict(net, (address) => unknown.push(address));
-  await sim.run(async () => {
-    for (const port of [4000, 5000]) await net.listen({ port }, () => undefined);
-    assert.equal((await restricted.connect({ host: 'localhost', port: 2181 })).remotePort, 4000);
-    await assert.rejects(restricted.connect({ host: 'localhost', port: 5000 }), { code: 'ECONNREFUSED' });
-    await assert.rejects(restricted.connect({ host: 'lab', port: 4000 }), { code: 'ENOTFOUND' });
-  });
-  assert.deepEqual(unknown, ['localhost:5000', 'lab:4000']);
 });
 
 test('a tab keeps only the shown part of large records in memory', async () => {

@@ -29,9 +29,9 @@ async function useTerminal({ page, url, look }: PageVisit): Promise<void> {
   await enter('kafka-console-consumer.sh --topci typed');
   await untilInView(terminal.getByText('topci is not a recognized option'));
   const pasted =
-    '$ bin/kafka-topics.sh --zookeeper hadoop102:2181/kafka --create --topic typed --partitions 5 --replication-factor 3';
+    '$ bin/kafka-topics.sh --zookeeper hadoop102:2281 --create --topic typed --partitions 5 --replication-factor 3';
   await enter(pasted);
-  await shows('hadoop102:2181/kafka is not the right address');
+  await shows('hadoop102:2281 is not the right address');
   await page.keyboard.press('ArrowUp');
   await until('the history has the line', async () => (await field.inputValue()) === pasted);
   await press('localhost:2181 --create --topic typed');
@@ -39,7 +39,8 @@ async function useTerminal({ page, url, look }: PageVisit): Promise<void> {
   await shows('Created topic typed.');
   await untilInView(terminal.getByText('Created topic typed.'));
   await page.locator('[data-partition="typed-4"]').waitFor();
-  await enter('kafka-topics.sh --zookeeper localhost:2181 --describe --topic typed');
+  await enter('kafka-topics.sh --zookeeper hadoop102:2181/kafka --describe --topic typed');
+  await shows('hadoop102 and any other host name');
   await shows('Partition: 4');
   await look('terminal-topic');
 
@@ -62,6 +63,10 @@ async function useTerminal({ page, url, look }: PageVisit): Promise<void> {
   await page.locator('[data-partition="orders-0"]').waitFor();
 
   await openTab(3);
+  await enter(
+    'jps\nzkServer.sh status\nkafka-configs.sh --bootstrap-server kafka1:9092 --describe --topic orders',
+  );
+  for (const text of ['9094 Kafka', 'Mode: leader', 'min.insync.replicas=2']) await shows(text);
   await enter('zkCli.sh\nls /brokers/ids\nget -s /controller');
   await shows('[1, 2, 3]');
   await shows('ephemeralOwner');
@@ -78,7 +83,7 @@ async function useTerminal({ page, url, look }: PageVisit): Promise<void> {
   await page.getByRole('button', { name: '中文' }).click();
   await page.locator('.events > li', { hasText: '消费者已关闭' }).first().waitFor();
   await page.getByRole('button', { name: '终端' }).click();
-  await page.getByRole('log', { name: '终端输出' }).getByText('地址 hadoop102:2181/kafka').waitFor();
+  await page.getByRole('log', { name: '终端输出' }).getByText('地址 hadoop102:2281').waitFor();
 }
 
 export const labTerminalScenario: Scenario = {

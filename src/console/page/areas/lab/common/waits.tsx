@@ -46,7 +46,7 @@ const sentences = texts<{ [Of in Cause]: [Sentence<Of>, Sentence<Of>] }>({
   ],
   minIsr: [
     ({ inSync, required }) =>
-      `Too few replicas are in sync to commit: ${inSync}, and min.insync.replicas requires ${required}.`,
+      `Too few replicas are in sync: the ISR has ${inSync}, but min.insync.replicas requires ${required}.`,
     ({ inSync, required }) =>
       `同步副本不足，无法提交：现有 ${inSync} 个，而 min.insync.replicas 要求 ${required} 个。`,
   ],

@@ -105,7 +105,6 @@ function Group({ group, picture }: { group: LabGroup; picture: LabPicture }) {
           <b class="warn">{t[state]}</b>
         )}
       </small>
-      <Waits waits={group.waits} />
       <ul>
         {[...names].map((name) => {
           const consumer = consumers.find((each) => each.name === name);
@@ -130,6 +129,7 @@ function Group({ group, picture }: { group: LabGroup; picture: LabPicture }) {
           );
         })}
       </ul>
+      <Waits waits={group.waits} />
     </div>
   );
 }

@@ -54,6 +54,21 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
     (address: string) =>
       `地址 ${address} 在这里不适用。实验室的 ZooKeeper 位于 localhost:2181，Kafka 位于 localhost:9092。`,
   ],
+  anyHost: [
+    (host: string) =>
+      `In the lab, ${host} and any other host name mean the lab's own server on that port. Nothing connects to the outside.`,
+    (host: string) =>
+      `在实验室中，${host} 及其他任何主机名都指实验室自己在该端口上的服务器，不会连接到外部。`,
+  ],
+  allServers: [
+    () =>
+      'The lab has no zoo.cfg, so this asks each ZooKeeper server. One that has not joined a quorum also gives an error.',
+    () => '实验室没有 zoo.cfg，因此会查询每台 ZooKeeper 服务器。尚未加入多数派的服务器也会报错。',
+  ],
+  noProcessIds: [
+    () => "The lab's servers are not Java processes, so each has its port in place of a process id.",
+    () => '实验室的服务器不是 Java 进程，因此用端口号代替进程号。',
+  ],
   serverDown: [
     (address: string) =>
       `No server is running at ${address}. Start it, reset the lab, or press Ctrl-C and use another server.`,
@@ -73,8 +88,8 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
     () => '以 # 开头的行是注释。如果 # 是提示符，请尝试：',
   ],
   noChroot: [
-    (chroot: string) => `In the lab, Kafka's znodes are at the root, not under ${chroot}. Try:`,
-    (chroot: string) => `在实验室中，Kafka 的 Znode 位于根路径下，而不在 ${chroot} 下。请尝试：`,
+    (chroot: string) => `In the lab, Kafka's znodes are at the root, so ${chroot} is left out.`,
+    (chroot: string) => `在实验室中，Kafka 的 Znode 位于根路径下，因此已省略 ${chroot}。`,
   ],
   timedOut: [
     () =>
