@@ -3,6 +3,7 @@ import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import { readUntil } from '../../clients/kafka/consumer/read-until.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
+import { Handlers } from '../../clients/kafka/handlers/handlers.ts';
 import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
 import { idHeaderOf, isLikelyId, schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
 import { isOutputFull, outputClosed, outputDrained } from '../../env/node/standard-output.ts';
@@ -33,8 +34,8 @@ import { type Begin, isAfter, parseBegin, parseUntil } from './record-range.ts';
 import type { RegistryClientFlags } from './registry-address.ts';
 import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
-/** How often the consumer polls while it waits for the reader of its output. */
-const PAUSED_POLL_MS = 250;
+/** How often a group member checks for a rebalance while it waits for the reader of its output. */
+const REBALANCE_CHECK_MS = 250;
 
 interface ConsumeFlags extends RegistryClientFlags, PositionFlags {
   readonly decode?: boolean;
@@ -121,6 +122,7 @@ export async function consume(given: Context): Promise<number> {
       consumer.subscribe(context.args);
     }
     await readAll(context, consumer, { print, decoder, onPrinted }, flags.exit === true ? ends : undefined);
+    if (flags.group !== undefined) await waitForReader(consumer, closed);
     // Skip the commit if standard output was closed, so that unread records are delivered again.
     if (flags.group !== undefined && !closed.aborted) await consumer.commit();
   } catch (error) {
@@ -239,6 +241,7 @@ async function readAll(
     }
     output.raw(buffer.take());
     if (left === 0) return;
+    await waitForReader(consumer, signal);
   }
 }
 
@@ -249,28 +252,21 @@ async function* polls(
   signal: AbortSignal,
 ): AsyncGenerator<readonly ConsumerRecord[]> {
   try {
-    if (ends === undefined) while (!signal.aborted) yield await nextRecords(consumer, signal);
-    else
-      for await (const { records } of readUntil(consumer, ends, { signal })) {
-        yield records;
-        await outputDrained(signal);
-      }
+    if (ends === undefined) while (!signal.aborted) yield await consumer.poll({ signal });
+    else for await (const { records } of readUntil(consumer, ends, { signal })) yield records;
   } catch (error) {
     if (!signal.aborted) throw error;
   }
 }
 
-/** While the reader of the output is behind, polls with paused partitions, so that the consumer stays in its group. */
-async function nextRecords(consumer: Consumer, signal: AbortSignal): Promise<readonly ConsumerRecord[]> {
-  for (;;) {
-    await outputDrained(signal, PAUSED_POLL_MS);
-    signal.throwIfAborted();
-    if (!isOutputFull()) break;
-    consumer.pause();
-    const ofNewPartitions = await consumer.poll({ signal, timeoutMs: 1 });
-    if (ofNewPartitions.length > 0) return ofNewPartitions;
-  }
-  const paused = consumer.paused();
-  if (paused.length > 0) consumer.resume(paused);
-  return consumer.poll({ signal });
+/**
+ * Waits until the reader of the output has caught up. It does not poll, which would let the consumer commit the records
+ * that are not written yet. A rebalance ends the wait, so that a slow reader does not block the group.
+ */
+async function waitForReader(consumer: Consumer, signal: AbortSignal): Promise<void> {
+  const { group } = Handlers.of(consumer).feed;
+  do {
+    await outputDrained(signal, REBALANCE_CHECK_MS);
+    group?.member?.polled();
+  } while (isOutputFull() && !signal.aborted && group?.member?.needsTurn !== true);
 }

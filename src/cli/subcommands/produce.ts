@@ -107,7 +107,8 @@ export async function produce(context: Context): Promise<number> {
       where === undefined ? fail : failingAt(where),
     );
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
-    if (output.json && isOutputFull()) await outputDrained(signal);
+    // Only an import waits, because a program may write all its lines before it reads the results.
+    if (flags.import && isOutputFull()) await outputDrained(signal);
   };
   const sendLine = (line: Buffer): Promise<void> => {
     if (encode === undefined || line.length > 0) return send(recordOf(line));

@@ -51,6 +51,8 @@ export function isOutputFull(): boolean {
 
 /** Resolves when the reader has caught up or closed standard output, on an abort, or after `timeoutMs`. */
 export async function outputDrained(signal: AbortSignal, timeoutMs?: number): Promise<void> {
+  // A write that has failed at once reports its error in the next tick.
+  if (process.stdout.errored) await new Promise((resolve) => process.nextTick(resolve));
   if (!isOutputFull() || signal.aborted) return;
   await new Promise<void>((resolve) => {
     const done = (): void => {

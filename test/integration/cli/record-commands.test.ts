@@ -28,6 +28,7 @@ describe('the commands for records', () => {
   before(async () => {
     cluster = await startCluster({
       topics: { source: 3, copy: 3, partial: 1, files: 1, wrapped: 1, payments: 1 },
+      config: { 'log.cleaner.backoff.ms': 50 },
       logLevel: 'silent',
     });
     // The records a, b, X and c have the offsets 0, 2, 4 and 6. X is aborted.
@@ -104,6 +105,21 @@ describe('the commands for records', () => {
     assert.equal(await printed('payments -e -o -2'), 'Xc');
     assert.equal(await printed('payments -e -o -2 --isolation read_committed'), 'bc');
     assert.equal(await printed('payments -e -o -5'), 'abXc');
+  });
+
+  it('consume -o -N counts the records that compaction has left', { timeout: 60_000 }, async (t) => {
+    const configs = { 'cleanup.policy': 'compact', 'segment.ms': '1000', 'min.cleanable.dirty.ratio': '0' };
+    await cluster.admin().createTopics([{ name: 'prices', partitions: 1, configs }]);
+    const prices = cluster.topic('prices');
+    const record = (key: string, timestamp: number) => ({ topic: 'prices', key, value: key, timestamp });
+    const producer = cluster.producer();
+    await producer.sendMany([...`ab${'c'.repeat(300)}`].map((key) => record(key, startMs)));
+    // The later timestamp rolls the segment.
+    await producer.send(record('d', startMs + 2000));
+    while ((await prices.read()).length > 4) t.signal.throwIfAborted();
+    assert.equal(await printed('prices -e -o -3'), 'bcd');
+    assert.equal(await printed('prices -e -o -5'), 'abcd');
+    assert.equal(await printed('prices --until 200 -o -1'), 'b');
   });
 
   it('consume --until stops before an offset or a time', async () => {
