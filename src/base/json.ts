@@ -1,7 +1,9 @@
 /** Twice the limit of Jackson, which Apache's servers use, and well below the depth at which `JSON.stringify` overflows the stack. */
 const MAX_JSON_DEPTH = 2000;
 
-const [QUOTE, BACKSLASH, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [34, 92, 91, 93, 123, 125];
+export const [QUOTE, BACKSLASH, OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [
+  34, 92, 91, 93, 123, 125,
+];
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -147,11 +147,14 @@ export class ExportReader {
   }
 
   private seek(to: number): void {
-    for (; this.position < to; this.position++) {
-      const char = this.text[this.position];
-      if (char === '\r' || (char === '\n' && !this.isAfterCarriageReturn)) this.line++;
-      this.isAfterCarriageReturn = char === '\r';
-    }
+    if (to <= this.position) return;
+    const passed = this.text.slice(this.position, to);
+    if (this.isAfterCarriageReturn && passed.startsWith('\n')) this.line--;
+    for (let at = passed.indexOf('\r'); at >= 0; at = passed.indexOf('\r', at + 1))
+      if (passed[at + 1] !== '\n') this.line++;
+    for (let at = passed.indexOf('\n'); at >= 0; at = passed.indexOf('\n', at + 1)) this.line++;
+    this.isAfterCarriageReturn = passed.endsWith('\r');
+    this.position = to;
   }
 }
 

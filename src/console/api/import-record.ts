@@ -1,7 +1,7 @@
 /** Parses the JSON objects and CSV rows of an export. */
 
-import { parseJson } from '../../base/json.ts';
-import { membersOf } from '../../base/json-members.ts';
+import { isObject, type JsonObject, parseJson } from '../../base/json.ts';
+import { type JsonMember, membersOf } from '../../base/json-members.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { shortened } from '../../base/text.ts';
 import { isRecordFormat } from '../../formats/common/record-formats.ts';
@@ -10,6 +10,16 @@ import { csvRows, unguarded } from './csv.ts';
 /** A CSV file may have titles or comments before its header. */
 const MAX_TITLE_LINES = 20;
 const SCHEMA_MEMBERS = ['keySchemaId', 'keySchemaGuid', 'valueSchemaId', 'valueSchemaGuid'];
+
+/** The names of the JSON members for a key or a value. */
+type PartNames = Readonly<Record<'name' | 'base64' | 'decoded' | 'format', string>>;
+const KEY: PartNames = { name: 'key', base64: 'keyBase64', decoded: 'keyDecoded', format: 'keyFormat' };
+const VALUE: PartNames = {
+  name: 'value',
+  base64: 'valueBase64',
+  decoded: 'valueDecoded',
+  format: 'valueFormat',
+};
 
 /** `decoded` is JSON that a schema must encode again. */
 export type FileContent = {
@@ -39,52 +49,63 @@ export interface ParsedRecord {
 /** Receives the index at which the next record starts, so that errors can name its line. */
 type Seek = (at: number) => void;
 
-function objectOf(json: string): ReadonlyMap<string, string> {
-  const members = new Map<string, string>();
-  for (const { name, text } of membersOf(json))
-    members.set(name.includes('\\') ? (JSON.parse(name) as string) : name.slice(1, -1), text);
-  return members;
+/** Returns a member as it is written, with every digit. That is slow, so strings and nulls are read from the parsed object. */
+type Written = (name: string) => string;
+
+function writtenIn(json: () => string): Written {
+  let members: ReadonlyMap<unknown, string> | undefined;
+  return (wanted) => {
+    members ??= new Map(Array.from(membersOf(json()), ({ name, text }) => [JSON.parse(name), text]));
+    return members.get(wanted) ?? 'null';
+  };
 }
 
 export function jsonRecord(json: string): ParsedRecord {
-  parseJson(json);
-  const members = objectOf(json);
+  const record = parseJson(json) as JsonObject;
+  const written = writtenIn(() => json);
   // `consume --json` prints its errors among the records.
-  if (members.size === 1 && members.has('error'))
-    throw new MalformedError(`the export has failed: ${shortened(members.get('error') ?? '', 500)}`);
-  if (!['value', 'valueBase64', 'valueDecoded'].some((name) => members.has(name)))
+  if ('error' in record && Object.keys(record).length === 1)
+    throw new MalformedError(`the export has failed: ${shortened(written('error'), 500)}`);
+  if (!(VALUE.name in record || VALUE.base64 in record || VALUE.decoded in record))
     throw new MalformedError(
       'the record has no "value": write it as {"key": ..., "value": ...}, with null for a tombstone',
     );
-  const part = (name: string): FileContent => {
-    if (isRecordFormat(members.get(`${name}Format`)?.replaceAll('"', '') ?? ''))
+  const plain = (name: string): string | undefined => {
+    const member = record[name];
+    if (member === undefined || typeof member === 'string') return member;
+    return Number.isSafeInteger(member) ? String(member) : written(name);
+  };
+  const part = (names: PartNames): FileContent => {
+    const { name } = names;
+    if (isRecordFormat(plain(names.format) ?? ''))
       throw new MalformedError(`the ${name} is not as it was stored: consume without --${name}-format`);
-    const decoded = members.get(`${name}Decoded`);
-    const hasBytes = members.has(name) || members.has(`${name}Base64`);
+    const decoded = names.decoded in record ? written(names.decoded) : undefined;
+    const hasBytes = name in record || names.base64 in record;
     if (!hasBytes && decoded !== undefined) return { form: 'decoded', text: decoded };
-    const content = jsonContent(members, name);
+    const content = jsonContent(record, written, names);
     return content && decoded !== undefined ? { shown: decoded, ...content } : content;
   };
-  const plain = (name: string) => members.get(name)?.replaceAll('"', '');
   const time = plain('exactTimestamp') ?? plain('timestamp') ?? '';
   // Only an export has `timestampType`. Its numbers are the stored ones, however small or large.
-  const isStored = members.has('timestampType') && /^\d{1,19}$/.test(time);
+  const isStored = 'timestampType' in record && /^\d{1,19}$/.test(time);
   const timestamp = isStored ? wholeOf(time) : timestampOf(time);
   return {
     partition: wholeOf(plain('partition')),
     timestamp,
     exactTimestamp: isStored && timestamp === undefined ? BigInt(time) : undefined,
-    isDecoded: SCHEMA_MEMBERS.some((name) => members.has(name)),
-    key: part('key'),
-    value: part('value'),
-    headers: headersOf(members.get('headers') ?? 'null'),
+    isDecoded: SCHEMA_MEMBERS.some((name) => name in record),
+    key: part(KEY),
+    value: part(VALUE),
+    headers: headersOf(record.headers ?? null, () => written('headers')),
   };
 }
 
-function jsonContent(members: ReadonlyMap<string, string>, name: string): StoredContent {
-  const base64 = members.get(`${name}Base64`);
-  if (base64 !== undefined && base64 !== 'null') return base64Content(String(JSON.parse(base64)));
-  return textContent(members.get(name) ?? 'null');
+function jsonContent(holder: JsonObject, written: Written, names: PartNames): StoredContent {
+  const base64 = holder[names.base64] ?? null;
+  if (base64 !== null) return base64Content(typeof base64 === 'string' ? base64 : written(names.base64));
+  const member = holder[names.name] ?? null;
+  if (member === null) return null;
+  return typeof member === 'string' ? { form: 'text', text: member } : textContent(written(names.name));
 }
 
 /** JSON other than a string stands for its own text, with every digit. */
@@ -102,17 +123,20 @@ function base64Content(text: string): { form: 'base64'; text: string } {
   }
 }
 
-function headersOf(json: string): ParsedRecord['headers'] {
-  if (json === 'null') return [];
+function headersOf(headers: unknown, json: () => string): ParsedRecord['headers'] {
+  if (headers === null) return [];
+  let members: JsonMember[] | undefined;
+  const written = (): JsonMember[] => (members ??= [...membersOf(json())]);
+  // Parsing loses an object's repeated names.
+  if (isObject(headers))
+    return written().map(({ name, text }) => ({ key: JSON.parse(name) as string, value: textContent(text) }));
   const invalid = () =>
     new MalformedError('headers must be a list of {"key": ..., "value": ...}, or an object');
-  if (!'[{'.includes(json[0] ?? '')) throw invalid();
-  return Array.from(membersOf(json), ({ name, text }) => {
-    if (name !== '') return { key: JSON.parse(name) as string, value: textContent(text) };
-    const members = text[0] === '{' ? objectOf(text) : undefined;
-    const key: unknown = JSON.parse(members?.get('key') ?? 'null');
-    if (members === undefined || typeof key !== 'string') throw invalid();
-    return { key, value: jsonContent(members, 'value') };
+  if (!Array.isArray(headers)) throw invalid();
+  return headers.map((header: unknown, at) => {
+    if (!isObject(header) || typeof header.key !== 'string') throw invalid();
+    const ofHeader = writtenIn(() => written()[at]?.text ?? '');
+    return { key: header.key, value: jsonContent(header, ofHeader, VALUE) };
   });
 }
 
@@ -193,12 +217,11 @@ function csvRecord(cell: (name: string) => string | undefined): ParsedRecord {
     );
   };
   const headers = unguarded(cell('headers') ?? '').trim() || 'null';
-  parseJson(headers);
   return {
     partition: wholeOf(cell('partition')),
     timestamp: timestampOf(cell('timestamp')),
     key: part('key'),
     value: part('value'),
-    headers: headersOf(headers),
+    headers: headersOf(parseJson(headers), () => headers),
   };
 }

@@ -142,3 +142,22 @@ test('a bad line is reported before the input ends, and after the records in fro
     assert.throws(() => records.next(), { message });
   }
 });
+
+test('values and headers that are not strings keep their digits and repeated names', () => {
+  const id = '9007199254740993';
+  const records = read(
+    `{"key":${id},"value":{"a": 1.0},"headers":[{"key":"a","value":"\\\\"},{"key":"a","value":${id}}]}
+     {"key":"\\\\\\"}","value":false,"headers":{"a":1.50,"a":null}}`,
+  );
+  assert.deepEqual(
+    records.map(({ key, value, headers }) => [
+      key?.text,
+      value?.text,
+      ...headers.map((one) => one.value?.text),
+    ]),
+    [
+      [id, '{"a":1.0}', '\\', id],
+      ['\\"}', 'false', '1.50', undefined],
+    ],
+  );
+});
