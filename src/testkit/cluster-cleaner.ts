@@ -285,7 +285,7 @@ export class ClusterCleaner {
       if (state !== undefined && wanted !== undefined && !isChanged(name)) return;
       if (state !== undefined) await new TestTopic(() => inspector, name).delete();
       if (wanted !== undefined) await recreateTopic(inspector, wanted);
-      else this.deps.watch.deletedTopics.add(name);
+      if (state !== undefined) this.deps.watch.deletedTopics.add(name, state.partitions.length);
     };
     await Promise.all([...new Set([...states.keys(), ...baseline.topics.keys()])].map(cleanOne));
     this.cleaned = await surveyTopics(inspector);

@@ -55,5 +55,7 @@ export function interferenceOf({
     moveLeader: async (topic, partition) => new TestTopic(() => now().inspector, topic).moveLeader(partition),
     asKit: (work) => work(now().inspector.env, now().inspector.clientOptions),
   };
-  return new Interference(host, watching, (id, brokers) => watch.deletedTopics.interceptor(id, brokers));
+  return new Interference(host, watching, (id, brokers) =>
+    watch.deletedTopics.interceptor(id, brokers, () => now().inspector.admin),
+  );
 }

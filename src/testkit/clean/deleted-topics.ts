@@ -1,4 +1,8 @@
 import { getOrPut } from '../../base/collections.ts';
+import { errorMessage } from '../../base/error-message.ts';
+import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { NewPartitions } from '../../clients/kafka/admin/topics.ts';
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { RequestContext } from '../../kafka/api/common/handler.ts';
 import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
 import { ApiKey } from '../../wire/kafka/apis.ts';
@@ -16,24 +20,29 @@ type AddedTopics = Infer<typeof AddPartitionsToTxnRequest>['v3AndBelowTopics'];
 /**
  * Auto-creates the topics that cleaning has deleted, for producers that still have them cached. A producer retries
  * AddPartitionsToTxn without refreshing its metadata, so this sends the Metadata request that a new producer would
- * send. It has the producer's principal, so ACLs and `auto.create.topics.enable` apply.
+ * send. It has the producer's principal, so ACLs and `auto.create.topics.enable` apply. If the new topic lacks a
+ * partition that the producer has cached, the topic is extended.
  */
 export class DeletedTopics {
   private readonly names = new Set<string>();
+  /** By topic, the most partitions that a producer may have cached. */
+  private readonly partitionCounts = new Map<string, number>();
   /** By topic, the ids of the clients that have allowed its auto-creation. */
   private readonly creators = new Map<string, Set<RequestContext['clientId']>>();
 
-  add(name: string): void {
+  add(name: string, partitionCount: number): void {
     this.names.add(name);
+    this.partitionCounts.set(name, Math.max(partitionCount, this.partitionCounts.get(name) ?? 0));
   }
 
   clear(): void {
     this.names.clear();
+    this.partitionCounts.clear();
     this.creators.clear();
   }
 
   /** Returns the interceptor for one incarnation of a broker. */
-  interceptor(id: number, brokers: BrokerInternals): RequestInterceptor {
+  interceptor(id: number, brokers: BrokerInternals, admin: () => Admin): RequestInterceptor {
     const exists = (name: string): boolean => brokers.metadataOf(id).image.topic(name) !== undefined;
     return (request, context, next) => {
       const { apiKey, clientId } = context;
@@ -43,6 +52,12 @@ export class DeletedTopics {
         for (const name of this.names) if (exists(name)) this.names.delete(name);
       if (apiKey !== ApiKey.AddPartitionsToTxn) return next();
       const added = (request as Infer<typeof AddPartitionsToTxnRequest>).v3AndBelowTopics;
+      const tooSmall = added.flatMap(({ name, partitions }) => {
+        const totalCount = this.partitionCounts.get(name) ?? 0;
+        const count = brokers.metadataOf(id).image.topic(name)?.partitions.size ?? totalCount;
+        return partitions.some((one) => one >= count && one < totalCount) ? { topic: name, totalCount } : [];
+      });
+      if (tooSmall.length > 0) return extend(admin(), tooSmall).then(() => next());
       const missing = added.filter(
         ({ name }) => this.names.has(name) && !exists(name) && this.creators.get(name)?.has(clientId),
       );
@@ -61,6 +76,20 @@ export class DeletedTopics {
     if (!request.allowAutoTopicCreation) return;
     for (const { name } of request.topics ?? [])
       if (name !== null) getOrPut(this.creators, name, () => new Set()).add(clientId);
+  }
+}
+
+async function extend(admin: Admin, topics: readonly NewPartitions[]): Promise<void> {
+  const errors = await admin.createPartitions(topics).settled();
+  for (const { topic, totalCount } of topics) {
+    const error = errors.get(topic);
+    // Another request has already extended the topic.
+    if (isKafkaError(error, 'INVALID_PARTITIONS')) continue;
+    const outcome = error === undefined ? 'has added them' : `could not add them (${errorMessage(error)})`;
+    process.emitWarning(
+      `a transactional producer has cached partitions that ${topic} had before cleaning, and the test cluster ` +
+        `${outcome}: declare the topic with ${totalCount} partitions, or use a new producer in each test`,
+    );
   }
 }
 

@@ -9,14 +9,14 @@ const BASE = { logLevel: 'silent', assertionTimeout: '20 s' } as const;
  * Returns a function that commits a record to a cached topic which cleaning has deleted. Like Java's, the producer
  * does not ask for the topic again, so a second one with its client id allows the auto-creation.
  */
-async function afterCleaning(cluster: TestCluster, options: object = {}) {
+async function afterCleaning(cluster: TestCluster, options: object = {}, partitions = 1) {
   const client = { clientId: 'billing', ...options };
   const producer = cluster.producer({ ...client, transactionalId: 'billing', allowAutoTopicCreation: false });
   await producer.initTransactions();
   await cluster.setBaseline();
-  await cluster.topic('bills').create();
+  await cluster.topic('bills').create({ partitions });
   await cluster.producer(client).send(RECORD);
-  const commit = () => producer.transaction(() => producer.send(RECORD));
+  const commit = () => producer.transaction(() => producer.send({ ...RECORD, partition: partitions - 1 }));
   await commit();
   await cluster.clean();
   assert.equal(cluster.topic('bills').exists, false);
@@ -38,6 +38,19 @@ describe('a transaction on a topic that cleaning has deleted', { timeout: 120_00
     await cluster.topic('bills').shouldHave(['a']);
     await cluster.topic('bills').delete();
     await assertStaysDeleted(cluster, commit);
+  });
+
+  it('gets the partitions that the producer has cached, with a warning', async (t) => {
+    const warn = t.mock.method(process, 'emitWarning', () => {});
+    await using cluster = await startCluster(BASE);
+    const commit = await afterCleaning(cluster, {}, 3);
+    await commit();
+    await cluster.topic('bills').shouldHave([{ value: 'a', partition: 2 }]);
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(
+      String(warn.mock.calls[0]?.arguments[0]),
+      /has added them: declare the topic with 3 partitions/,
+    );
   });
 
   it('follows auto.create.topics.enable', async () => {
