@@ -75,7 +75,8 @@ export class ExportReader {
 
   private *parse(chunk: Uint8Array, isLast: boolean): Generator<ParsedRecord> {
     const { text, isValid } = this.decode(chunk, isLast);
-    this.text += text;
+    // The decoder removes one byte order mark, and an editor may have added another.
+    this.text += this.text === '' ? text.replace(/^\ufeff/, '') : text;
     if (this.format === undefined && /\S/.test(text)) this.format = /^\s*[[{]/.test(text) ? 'json' : 'csv';
     // Scanning a large record again after each of its chunks would take quadratic time.
     const shouldScan =

@@ -161,3 +161,7 @@ test('values and headers that are not strings keep their digits and repeated nam
     ],
   );
 });
+
+test('a second byte order mark is not part of the first CSV column', () => {
+  assert.deepEqual(read('\ufeff\ufeff"a,b",value\n1,x'), read('value\nx'));
+});
