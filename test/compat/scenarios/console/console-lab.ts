@@ -35,6 +35,7 @@ async function useLab({ page, url, look }: Visit, picturePath: string): Promise<
   await page.setViewportSize(DOCS_VIEWPORT);
   await page.screenshot({ path: picturePath, clip: BELOW_MENU });
   assert.equal(await page.evaluate('document.documentElement.scrollHeight'), DOCS_VIEWPORT.height);
+  assert.equal(await page.locator('.lab-main').evaluate((each) => each.scrollHeight - each.clientHeight), 0);
 
   await page.locator('.events > li', { hasText: 'You killed broker' }).getByRole('link').first().click();
   await page
