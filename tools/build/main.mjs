@@ -28,7 +28,8 @@ for (const part of named.length > 0 ? named : ['modules', 'bundles']) {
   }
   forgetBuild(part);
   const startedMs = performance.now();
-  const { status } = spawnSync(process.execPath, PARTS[part].command, { cwd: ROOT, stdio: 'inherit' });
+  const env = { ...PARTS[part].env, ...process.env };
+  const { status } = spawnSync(process.execPath, PARTS[part].command, { cwd: ROOT, env, stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
   recordBuild(part, state);
   report(part, `${((performance.now() - startedMs) / 1000).toFixed(1)} s`);

@@ -27,6 +27,8 @@ export const PARTS = {
   // A module for each source file, for tests, tools and benchmarks. Only this part checks types.
   modules: {
     command: [COMPILER, '-p', 'tsconfig.json', '--checkers', CHECKERS],
+    // The compiler keeps nearly all that it allocates, so frequent garbage collections only cost time.
+    env: { GOGC: '300' },
     inputs: ['bench', 'src', 'test', 'tools'],
     outputs: ['dist/src', 'dist/test', 'dist/tools'],
   },

@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Testkit from '../../../src/testkit/index.ts';
 import { builtUrl } from '../../support/built.ts';
 import { EXAMPLES, FOUND_WITHIN_SEEDS, PLANTED_BUGS } from '../../support/planted-bugs.ts';
+import { sweep } from '../../support/seeds.ts';
 
 type Sample = Record<'mistaken' | 'mended', Testkit.SimulateOptions<unknown>>;
 
@@ -21,7 +22,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
 };
 
 describe('the examples of simulate', () => {
-  for (const [name, rule] of Object.entries(PLANTED_BUGS)) {
+  for (const [name, rule] of sweep(Object.entries(PLANTED_BUGS))) {
     it(`${name} is found, and its fixed version passes with the same seed`, async () => {
       const { mistaken, mended }: Sample = await import(pathToFileURL(join(EXAMPLES, `${name}.mjs`)).href);
       let firstSeed = FIRST_SEEDS[name] ?? 1;
