@@ -11,8 +11,15 @@ import { Lessons } from './lessons/lessons.ts';
 import { withStoredServers } from './picture/timeline-servers.ts';
 import { terminalHandlers } from './terminal/handlers.ts';
 
+export type LabHandlers = Handlers<typeof labCalls & typeof labPictureCalls>;
+export type TerminalHandlers = Handlers<typeof labTerminalCalls>;
+
 /** A console for the lab's cluster, with the calls that control it. */
-export function labConsoleOptions(lab: Lab, afterReset: () => void): Omit<ConsoleOptions, 'port'> {
+export function labConsoleOptions(
+  lab: Lab,
+  handlers: LabHandlers,
+  terminal: TerminalHandlers = terminalHandlers(lab),
+): Omit<ConsoleOptions, 'port'> {
   const { bootstrapServers, zookeeperConnect } = lab.blueprint;
   return {
     host: LOOPBACK,
@@ -20,7 +27,7 @@ export function labConsoleOptions(lab: Lab, afterReset: () => void): Omit<Consol
     zookeeper: { connectString: zookeeperConnect },
     lab: {
       calls: { ...labCalls, ...labPictureCalls, ...labTerminalCalls },
-      handlers: { ...labHandlers(lab, afterReset), ...terminalHandlers(lab) },
+      handlers: { ...handlers, ...terminal },
       events: () => lab.events(),
       correctPast(picture, event) {
         const stored = lab.pictureAt(event);
@@ -30,7 +37,7 @@ export function labConsoleOptions(lab: Lab, afterReset: () => void): Omit<Consol
   };
 }
 
-function labHandlers(lab: Lab, afterReset: () => void): Handlers<typeof labCalls & typeof labPictureCalls> {
+export function labHandlers(lab: Lab, afterReset?: () => void): LabHandlers {
   const lessons = new Lessons(lab);
   return {
     'lab.state': async () => ({ ...(await lab.afterReset()).state(), lesson: lessons.current }),
@@ -65,12 +72,12 @@ function labHandlers(lab: Lab, afterReset: () => void): Handlers<typeof labCalls
     },
     'lab.reset': async () => {
       await lab.reset();
-      afterReset();
+      afterReset?.();
       return null;
     },
     'lab.startLesson': async ({ lesson }) => {
       await lessons.start(lesson);
-      afterReset();
+      afterReset?.();
       return null;
     },
     'lab.actInLesson': async ({ lesson, action }) => lessons.act(lesson, action),

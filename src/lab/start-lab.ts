@@ -2,7 +2,7 @@ import { type RunningConsole, startConsole } from '../console/server/console-ser
 import type { Env } from '../env/env.ts';
 import { Lab } from './cluster/lab.ts';
 import { withOwnPortsOnly } from './cluster/own-ports.ts';
-import { labConsoleOptions } from './lab-console.ts';
+import { labConsoleOptions, labHandlers } from './lab-console.ts';
 
 /** 0 picks free ports. */
 export interface LabOptions {
@@ -30,7 +30,10 @@ export async function startLab(real: Env, options: LabOptions): Promise<RunningL
   try {
     await lab.reset();
     served = await startConsole(lab.attachConsole(env), {
-      ...labConsoleOptions(lab, () => served?.forgetClusters()),
+      ...labConsoleOptions(
+        lab,
+        labHandlers(lab, () => served?.forgetClusters()),
+      ),
       port: options.port,
     });
   } catch (error) {

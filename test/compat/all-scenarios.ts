@@ -51,6 +51,7 @@ import { labFirefoxScenario } from './scenarios/console/lab-firefox.ts';
 import { labFrameScenario } from './scenarios/console/lab-frame.ts';
 import { labGzipScenario } from './scenarios/console/lab-gzip.ts';
 import { labPictureScenario } from './scenarios/console/lab-picture.ts';
+import { labReplayScenarios } from './scenarios/console/lab-replay.ts';
 import { labTerminalScenario } from './scenarios/console/lab-terminal.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
@@ -238,6 +239,7 @@ export const allScenarios: readonly Scenario[] = [
   ...lessonScenarios,
   ...labFileScenarios,
   labFirefoxScenario,
+  ...labReplayScenarios,
   largeNodeScenario,
   ...consoleFrameScenarios,
   ...consoleConnectorsScenarios,

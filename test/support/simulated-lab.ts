@@ -1,6 +1,6 @@
+import type { RunLink } from '../../src/console/api/lab-replay.ts';
 import type { LabSimulation } from '../../src/console/api/lab-simulation.ts';
 import { createNodeLog } from '../../src/env/node/node-log.ts';
-import { SimulatedClock } from '../../src/lab/simulated/simulated-clock.ts';
 import { openSimulatedLab as open } from '../../src/lab/simulated/simulated-lab.ts';
 import { ConsoleCaller } from './console.ts';
 import { turnsUntil } from './settle.ts';
@@ -9,17 +9,21 @@ const FRAME_MS = 250;
 const MAX_FRAMES = 2000;
 
 /** The lab of the HTML file, without a browser. It holds no resources, and its time passes only on request. */
-export async function openSimulatedLab() {
-  const clock = new SimulatedClock(Date.UTC(2025, 0, 1), setImmediate);
-  const { lab, simulation: playback, started, fetch } = await open(clock, createNodeLog({ level: 'silent' }));
+export async function openSimulatedLab(link: RunLink = {}) {
+  const log = createNodeLog({ level: 'silent' });
+  const opened = await open(
+    { nowMs: () => Date.UTC(2025, 0, 1), nextTurn: setImmediate, log, build: 'test' },
+    link,
+  );
+  const { runs, replay, started, fetch } = opened;
   const caller = new ConsoleCaller('', undefined, fetch);
   const idle = async () => {
     do await new Promise(setImmediate);
-    while (!clock.isIdle);
+    while (!runs.current.clock.isIdle);
   };
   /** One animation frame, `realMs` after the last. */
   const tick = (realMs: number) => {
-    playback.tick(realMs);
+    opened.tick(realMs);
     return idle();
   };
   /** Gives frames until the promise settles. */
@@ -36,15 +40,18 @@ export async function openSimulatedLab() {
     return work;
   };
   const simulation: LabSimulation = {
-    frame: () => playback.frame(),
-    set: (settings) => playback.set(settings),
-    step: () => during(playback.step()),
+    ...opened.simulation,
+    step: () => during(opened.simulation.step()),
   };
   await started;
   await idle();
-  const close = () => playback.atFullSpeed(() => lab.close());
+  const close = () => runs.current.close();
   return {
-    lab,
+    get lab() {
+      return runs.current.lab;
+    },
+    replay,
+    fetch,
     simulation,
     caller,
     /** A call that needs time stays pending until `advance`, `during` or steps let it pass. */
@@ -53,7 +60,7 @@ export async function openSimulatedLab() {
     during,
     /** Lets simulated time pass, with latency, even while paused. */
     advance(ms: number) {
-      clock.runFor(ms);
+      runs.current.clock.runFor(ms);
       return idle();
     },
     close,

@@ -92,10 +92,13 @@ export function writeLabFile(chunk) {
   const read = (name) => readFileSync(`dist/page/${name}`, 'utf8');
   // These would end the element, or change how it is parsed. They occur only in strings and patterns.
   const script = chunk.code.replace(/<(?=\/script|!--)/gi, '\\x3c');
+  const hash = createHash('sha256').update(script).digest();
+  // A link replays only in a file with the same script.
+  const buildTag = `<meta name="build" content="${hash.toString('hex', 0, 4)}" />`;
   const policy = [
     "default-src 'none'",
     // The codecs of both protocols are compiled with `new Function`.
-    `script-src 'sha256-${createHash('sha256').update(script).digest('base64')}' 'unsafe-eval'`,
+    `script-src 'sha256-${hash.toString('base64')}' 'unsafe-eval'`,
     "style-src 'unsafe-inline'",
     'img-src data:',
     "base-uri 'none'",
@@ -109,7 +112,7 @@ export function writeLabFile(chunk) {
   ].join('\n');
   const replacements = {
     '</html>': `</html>\n<!--\n${licenses.replaceAll('-->', '->')}-->`,
-    '<title>': `${MARK}\n    <meta http-equiv="Content-Security-Policy" content="${policy}" />\n    <title>`,
+    '<title>': `${MARK}\n    ${buildTag}\n    <meta http-equiv="Content-Security-Policy" content="${policy}" />\n    <title>`,
     'icon.svg': `data:image/svg+xml,${encodeURIComponent(read('icon.svg'))}`,
     '<link rel="stylesheet" href="page.css" />': `<style>${read('page.css')}</style>`,
     ' src="page.js">': `>${script}`,

@@ -254,6 +254,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'lab/simulated': [
     'lab/cluster',
     'lab/lab-console.ts',
+    'lab/terminal/handlers.ts',
     'testkit/loopback',
     'console/api',
     'console/server',
@@ -322,7 +323,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   diff: ['console/page'],
   preact: ['console/page'],
   acorn: ['console/server'],
-  valibot: ['console/api', 'console/server', 'testkit/http'],
+  valibot: ['console/api', 'console/server', 'lab/simulated/recording', 'testkit/http'],
   // The stand-ins for Node's modules in the lab's file.
   '@noble/hashes': ['lab/browser/node'],
   buffer: ['lab/browser/node'],

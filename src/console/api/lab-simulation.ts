@@ -1,4 +1,5 @@
 import type { LabServerName } from './lab.ts';
+import type { LabReplay } from './lab-replay.ts';
 
 /** Simulated time per real time. */
 export const SPEEDS: readonly number[] = [1 / 100, 1 / 30, 1 / 10, 1 / 3, 1, 3, 10];
@@ -83,6 +84,7 @@ export interface LabSimulation {
 /** The lab of the HTML file, as its page uses it. */
 export interface PageLab {
   readonly simulation: LabSimulation;
+  readonly replay: LabReplay;
   /** Takes the place of `fetch` for the console's paths `api/NAME` and `download/TICKET`. */
   fetch(
     path: string,

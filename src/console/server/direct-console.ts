@@ -14,12 +14,10 @@ interface FetchOptions {
 /** The console's calls and downloads without an HTTP server, for a page on the same thread. */
 export class DirectConsole {
   private readonly env: Env;
-  private readonly options: ConsoleOptions;
-  private dispatcher: Dispatcher;
+  private readonly dispatcher: Dispatcher;
 
   constructor(env: Env, options: ConsoleOptions) {
     this.env = env;
-    this.options = options;
     this.dispatcher = new Dispatcher(env, options);
   }
 
@@ -46,13 +44,11 @@ export class DirectConsole {
     return new Response(body, init);
   }
 
-  /** Drops the clients and all cached state, after the clusters were replaced at the same addresses. */
-  forgetClusters(): void {
-    const { env, options } = this;
+  /** Does not wait for the clients to close, because their clock may never advance again. */
+  close(): void {
     this.dispatcher
       .close()
-      .catch((error: unknown) => env.log.warn('cannot close the clients', { reason: String(error) }));
-    this.dispatcher = new Dispatcher(env, options);
+      .catch((error: unknown) => this.env.log.warn('cannot close the clients', { reason: String(error) }));
   }
 
   private async respond(path: string, request: CallRequest): Promise<HttpResponse> {

@@ -21,6 +21,8 @@ interface Dependencies {
   readonly transit: Transit;
   /** Whether the running lesson is about messages of this kind. */
   slowsFor(kind: MessageKind): boolean;
+  /** Called when a shown message is sent or arrives. */
+  onMessage(change: MessageChange): void;
 }
 
 interface Step {
@@ -32,7 +34,7 @@ interface Step {
 /** Decides how far the simulated clock runs: at the chosen speed, by steps, or at full speed for the lab's own work. */
 export class Playback implements LabSimulation {
   private readonly deps: Dependencies;
-  private settings: TimeSettings = { isPaused: false, speed: 1, isAutomatic: true, showsHeartbeats: false };
+  settings: TimeSettings = { isPaused: false, speed: 1, isAutomatic: true, showsHeartbeats: false };
   /** The callers of `step`. The first one's step is in progress. */
   private readonly stepCallers: ((hasMessage: boolean) => void)[] = [];
   private currentStep: Step | undefined;
@@ -128,12 +130,13 @@ export class Playback implements LabSimulation {
     clock.runFor(isWatched ? realMs * SLOW_SPEED : leftMs);
   }
 
-  private cancelSteps(): void {
+  cancelSteps(): void {
     this.currentStep = undefined;
     for (const resolve of this.stepCallers.splice(0)) resolve(true);
   }
 
   private onMessage(change: MessageChange): void {
+    this.deps.onMessage(change);
     this.revision++;
     // The message could otherwise arrive before the next frame is drawn.
     if (this.deps.clock.monotonicMs() < this.fastUntilMs && this.isSlowed()) this.halt();

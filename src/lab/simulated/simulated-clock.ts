@@ -19,6 +19,8 @@ export type NextTurn = (action: () => void) => void;
  */
 export class SimulatedClock implements Clock, Timers {
   private readonly queue = new EventQueue();
+  /** The callers of `whenSettled`, earliest first. */
+  private readonly waiting: { readonly atMs: number; run(): void }[] = [];
   private readonly epochMs: number;
   private readonly nextTurn: NextTurn;
   private elapsedMs = 0;
@@ -49,6 +51,17 @@ export class SimulatedClock implements Clock, Timers {
   runFor(ms: number): void {
     this.limitMs = this.elapsedMs + ms;
     this.wake();
+  }
+
+  /**
+   * Runs `action` once the clock has reached `atMs`, even beyond the limit, and no timer is due. The time alone
+   * identifies such a point, so a replay can find it again.
+   */
+  whenSettled<T>(action: () => T | Promise<T>, atMs = this.elapsedMs): Promise<T> {
+    this.wake();
+    return new Promise<void>((run) => {
+      this.waiting.splice(this.waiting.findLastIndex((each) => each.atMs <= atMs) + 1, 0, { atMs, run });
+    }).then(action);
   }
 
   after(delayMs: number, action: () => void): Timer {
@@ -90,9 +103,11 @@ export class SimulatedClock implements Clock, Timers {
   private readonly turn = (): void => {
     this.isTurnDue = false;
     const event = this.queue.peek();
-    const limitMs = Math.max(this.limitMs, this.elapsedMs);
+    const limitMs = Math.max(this.waiting[0]?.atMs ?? this.limitMs, this.elapsedMs);
     if (event === undefined || event.atMs > limitMs) {
       if (Number.isFinite(limitMs)) this.moveTo(limitMs);
+      if (this.waiting.length > 0) this.wake();
+      this.waiting.shift()?.run();
       return;
     }
     this.queue.pop();

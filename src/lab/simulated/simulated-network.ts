@@ -14,11 +14,15 @@ import { type Route, Transit } from './transit.ts';
 /** The clients with which the test kit and the lessons prepare and check the cluster. The picture omits them. */
 const HIDDEN_CLIENTS: ReadonlySet<string> = new Set(['client', 'lesson']);
 
+const FNV_PRIME = 0x0100_0193;
+
 type ProcessEnv = Pick<Env, 'net' | 'timers'>;
 
 /** Gives the connections of the lab's processes a latency, and decodes the messages on them. */
 export class SimulatedNetwork {
   readonly transit: Transit;
+  /** Of all bytes so far and their times. It tells whether a replay has diverged. */
+  checksum = 0;
   private readonly machines: LoopbackMachines;
   private readonly shownTopic: ShownTopic;
   private readonly links: Net;
@@ -67,6 +71,7 @@ export class SimulatedNetwork {
   private sender(route: Route, decode: (bytes: Buffer) => MessageContent[]): Send {
     let isDecodable = true;
     return (bytes, deliver) => {
+      if (bytes !== undefined) this.addToChecksum(bytes);
       let contents: MessageContent[] = [];
       try {
         if (bytes !== undefined && isDecodable) contents = decode(bytes);
@@ -77,6 +82,12 @@ export class SimulatedNetwork {
       }
       this.transit.send(route, this.isCut(route) ? [] : contents, deliver);
     };
+  }
+
+  private addToChecksum(bytes: Buffer): void {
+    let sum = Math.imul(this.checksum ^ this.machines.clock.nowMs(), FNV_PRIME);
+    for (let at = 0; at < bytes.length; at++) sum = Math.imul(sum ^ (bytes[at] ?? 0), FNV_PRIME);
+    this.checksum = sum >>> 0;
   }
 
   /** Whether the test kit drops the route's bytes. */

@@ -68,14 +68,10 @@ export class Transit {
     });
   }
 
-  /** Stops showing the messages of a cluster that was replaced. */
-  hideAll(): void {
-    this.packets.clear();
-  }
-
   private arrive(packet: Packet): void {
     if (this.lastPackets.get(packet.route) === packet) this.lastPackets.delete(packet.route);
-    if (this.packets.delete(packet) && this.shownOf(packet).length > 0) this.onChange?.('arrived');
+    this.packets.delete(packet);
+    if (this.shownOf(packet).length > 0) this.onChange?.('arrived');
     for (const deliver of packet.deliveries) deliver();
   }
 

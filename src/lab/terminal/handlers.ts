@@ -6,13 +6,16 @@ import { Screen } from './screen.ts';
 import { Tab } from './tab.ts';
 
 /** The tabs outlast a reset of the lab, and their commands end with it. */
-export function terminalHandlers(lab: Lab): Handlers<typeof labTerminalCalls> {
+export function terminalHandlers(
+  lab: Pick<Lab, 'afterReset'>,
+  firstTabs: readonly number[] = [1],
+): Handlers<typeof labTerminalCalls> {
   const tabs = new Map<number, Tab>();
   let lastLineId = 0;
-  const open = (): Tab => {
+  const open = (id = Math.max(0, ...tabs.keys()) + 1): Tab => {
     if (tabs.size >= MAX_TABS)
       throw new ConsoleError('TOO_MANY', `the terminal has at most ${MAX_TABS} tabs: close one first`, 409);
-    const tab = new Tab(Math.max(0, ...tabs.keys()) + 1, new Screen(() => ++lastLineId));
+    const tab = new Tab(id, new Screen(() => ++lastLineId));
     tabs.set(tab.id, tab);
     return tab;
   };
@@ -21,7 +24,7 @@ export function terminalHandlers(lab: Lab): Handlers<typeof labTerminalCalls> {
     if (tab !== undefined) return tab;
     throw new ConsoleError('NOT_FOUND', `the terminal has no tab ${id}: open a new one`, 404);
   };
-  open();
+  for (const id of firstTabs) open(id);
   return {
     'lab.terminal': async ({ tab, after }) => {
       const cluster = await lab.afterReset();

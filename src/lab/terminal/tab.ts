@@ -89,10 +89,20 @@ export class Tab {
       if (cluster.closed.aborted) continue;
       this.screen.echo(this.prompt + (line ?? '^D'));
       if (this.job !== undefined) this.job.give(line);
-      else if (line?.trimEnd().endsWith('\\')) this.continued.push(line.trimEnd().slice(0, -1));
+      else if (line?.trimEnd().endsWith('\\')) this.continueLine(line, cluster);
       else if (line !== undefined) this.execute(this.continued.splice(0).join('') + line, cluster);
     }
   }
+
+  private continueLine(line: string, cluster: LabCluster): void {
+    this.continued.push(line.trimEnd().slice(0, -1));
+    // A replay begins at the reset, and would lack these lines.
+    cluster.closed.addEventListener('abort', this.dropContinued);
+  }
+
+  private readonly dropContinued = (): void => {
+    this.continued = [];
+  };
 
   private execute(line: string, cluster: LabCluster): void {
     const words = wordsOf(line);

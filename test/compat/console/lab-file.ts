@@ -10,6 +10,7 @@ import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 import { type PageOptions, type PageVisit, visitPage } from './browser.ts';
+import type { Tab } from './firefox.ts';
 
 /** Saves the lab with `lab --save`, and starts a browser for it. Fails if the page requests anything but its file. */
 export async function visitLabFile<T>(
@@ -65,16 +66,21 @@ type Reply = { status: number; text: string };
 
 const REPLY = 'async (response) => ({ status: response.status, text: await response.clone().text() })';
 
+/** Calls the `fetch` of the page's global variable `host`. */
+export function callerOf(page: Pick<Tab, 'evaluate'>, host: string): ConsoleCaller {
+  return new ConsoleCaller('', undefined, async (...request) => {
+    const { status, text } = await page.evaluate<Reply>(
+      `${host}.fetch(...${JSON.stringify(request)}).then(${REPLY})`,
+    );
+    return new Response(text, { status });
+  });
+}
+
 /** The calls of an open lab, whether it is the file or `streamkeeper lab`. */
 export function labCallsOf({ page, url }: PageVisit): LabCalls {
   const host = url.startsWith('file:') ? PAGE_LAB : 'window';
   return {
-    caller: new ConsoleCaller('', undefined, async (...request) => {
-      const { status, text } = await page.evaluate<Reply>(
-        `${host}.fetch(...${JSON.stringify(request)}).then(${REPLY})`,
-      );
-      return new Response(text, { status });
-    }),
+    caller: callerOf(page, host),
     async cause(call, use) {
       await page.evaluate(`{
         const original = ${host}.fetch;

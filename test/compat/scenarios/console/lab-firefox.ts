@@ -1,35 +1,15 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { PAGE_LAB } from '../../../../src/console/api/lab-simulation.ts';
 import type { LessonId } from '../../../../src/console/api/lessons.ts';
 import { until } from '../../../../tools/until.ts';
+import { type Browser, launchFirefox, type Tab } from '../../console/firefox.ts';
 import type { Scenario } from '../../scenario.ts';
 
 const HIDDEN_MS = 4000;
-
-/** The used parts of Puppeteer, which is installed only for this scenario. */
-interface Browser {
-  newPage(): Promise<Tab>;
-  version(): Promise<string>;
-  close(): Promise<void>;
-}
-
-interface Tab {
-  on(event: 'pageerror', listener: (error: Error) => void): void;
-  goto(url: string): Promise<unknown>;
-  bringToFront(): Promise<void>;
-  evaluate<T>(expression: string): Promise<T>;
-  locator(selector: string): {
-    click(): Promise<void>;
-    fill(value: string): Promise<void>;
-    wait(): Promise<unknown>;
-  };
-  screenshot(options: { path: string }): Promise<unknown>;
-}
 
 async function takeLessons(tab: Tab, folder: string): Promise<void> {
   const button = (name: string) => tab.locator(`xpath///button[@aria-label="${name}" or .="${name}"]`);
@@ -77,14 +57,9 @@ export const labFirefoxScenario: Scenario = {
     "Debian's Firefox completes a ZooKeeper lesson and a Kafka lesson from the file, and time stops in a hidden tab",
   fullOnly: true,
   async run({ toolbox }) {
-    const puppeteer = createRequire(join(await toolbox.puppeteer(), 'package.json'))('puppeteer-core');
     const folder = join(toolbox.root, '.cache/console/firefox');
     mkdirSync(folder, { recursive: true });
-    const browser: Browser = await puppeteer.launch({
-      browser: 'firefox',
-      executablePath: await toolbox.firefox(),
-      defaultViewport: { width: 1440, height: 800 },
-    });
+    const browser = await launchFirefox(toolbox);
     try {
       const tab = await browser.newPage();
       const errors: Error[] = [];

@@ -18,12 +18,17 @@ import { Lessons } from './lessons/lessons.tsx';
 import { LabPictureView } from './picture/lab-picture.tsx';
 import { LabTerminal } from './terminal/terminal.tsx';
 import { useOnMessage } from './time/frame.ts';
+import { WithReplay } from './time/replay.tsx';
 import { TimeControls } from './time/time-controls.tsx';
 
 const PICTURE_EVERY_MS = 400;
 
 /** The page of `streamkeeper lab`. It has its own script, which the ordinary console does not serve. */
 export function LabPage({ query }: Pick<Address, 'query'>) {
+  return <WithReplay Page={RunningLab} query={query} />;
+}
+
+function RunningLab({ query }: Pick<Address, 'query'>) {
   const place = { view: 'lab', query };
   const { at, shown } = query;
   const state = useRead('lab.state', {}, { everyMs: 1000 });

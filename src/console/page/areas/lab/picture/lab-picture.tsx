@@ -6,6 +6,7 @@ import { Text } from '../../../ui/text.tsx';
 import { change, hrefWith, type Place } from '../../events/place.ts';
 import { t } from '../common/texts.ts';
 import { Messages } from '../messages/messages.tsx';
+import { useReplayStatus } from '../time/frame.ts';
 import { ZooKeeperView } from '../zookeeper/zookeeper-view.tsx';
 import { KafkaView } from './kafka-view.tsx';
 import { RecordStyle, RecordStyleContext } from './records.tsx';
@@ -33,7 +34,8 @@ function replacementFor(topic: string, { subject, topics, partitions }: LabPictu
 
 export function LabPictureView({ picture: whole, isPast, place }: Props) {
   const { shown: topic = SAMPLE_TOPIC, system } = place.query;
-  const replacement = isPast ? undefined : replacementFor(topic, whole);
+  const isEarlier = useReplayStatus()?.isRewound || isPast;
+  const replacement = isEarlier ? undefined : replacementFor(topic, whole);
   useEffect(() => {
     if (replacement !== undefined) change(place, { shown: replacement });
   }, [replacement, place.query]);
@@ -45,7 +47,7 @@ export function LabPictureView({ picture: whole, isPast, place }: Props) {
   const view = chosen ?? (subject.panels === undefined ? 'Kafka' : 'ZooKeeper');
   return (
     <RecordStyleContext.Provider value={style}>
-      <fieldset class="picture lab-picture stack" disabled={isPast}>
+      <fieldset class="picture lab-picture stack" disabled={isEarlier}>
         {hasKafka && (
           <nav class="lab-views" aria-label={t.view}>
             {VIEWS.map((each) => (

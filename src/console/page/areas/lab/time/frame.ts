@@ -1,4 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ReplayStatus } from '../../../../api/lab-replay.ts';
 import type { LabFrame } from '../../../../api/lab-simulation.ts';
 import { pageLab } from '../../../common/page-lab.ts';
 
@@ -46,4 +47,12 @@ export function useOnMessage(callback: () => void): void {
     last.current = { revision, realMs };
     callback();
   });
+}
+
+/** Renders the component whenever the status changes. Undefined in the live lab. */
+export function useReplayStatus(): ReplayStatus | undefined {
+  const status = pageLab?.replay.status();
+  const [, setRendered] = useState(JSON.stringify(status));
+  useEachFrame(() => setRendered(JSON.stringify(pageLab?.replay.status())));
+  return status;
 }

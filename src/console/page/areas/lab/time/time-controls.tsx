@@ -1,14 +1,17 @@
 import { useState } from 'preact/hooks';
-import { type LabSimulation, MAX_STEP_MS, SPEEDS } from '../../../../api/lab-simulation.ts';
+import { MAX_STEP_MS, type PageLab, SPEEDS } from '../../../../api/lab-simulation.ts';
 import { texts } from '../../../common/language.ts';
 import { pageLab } from '../../../common/page-lab.ts';
 import { time } from '../../../ui/format.ts';
 import { useEachFrame } from './frame.ts';
+import { ShareButton } from './share.tsx';
 
 const t = texts({
   time: ['Time', '时间'],
   pause: ['Pause time', '暂停时间'],
   run: ['Run', '继续运行'],
+  back: ['Previous message', '上一条消息'],
+  noEarlier: ['No earlier message is stored', '没有保存更早的消息'],
   step: ['Next message', '下一条消息'],
   stepHint: [
     'Runs until the next message arrives or is sent, and pauses there',
@@ -30,14 +33,20 @@ const t = texts({
 
 /** Renders nothing in the live lab, whose outside clients run in real time. */
 export function TimeControls() {
-  return pageLab === undefined ? null : <Controls simulation={pageLab.simulation} />;
+  return pageLab === undefined ? null : <Controls {...pageLab} />;
 }
 
-function Controls({ simulation }: { simulation: LabSimulation }) {
+function Controls({ simulation, replay }: PageLab) {
   const { isPaused, speed, currentSpeed, isAutomatic, showsHeartbeats } = simulation.frame();
   const [, setRendered] = useState('');
   const [hadMessage, setHadMessage] = useState(true);
+  const [oldestRevision, setOldestRevision] = useState<number>();
+  const stepBack = () => {
+    setHadMessage(true);
+    if (!replay.stepBack()) setOldestRevision(simulation.frame().revision);
+  };
   useEachFrame((frame) => {
+    if (!frame.isPaused || frame.revision !== oldestRevision) setOldestRevision(undefined);
     setRendered(
       [frame.isPaused, frame.speed, frame.currentSpeed, frame.isAutomatic, frame.showsHeartbeats].join(),
     );
@@ -51,6 +60,9 @@ function Controls({ simulation }: { simulation: LabSimulation }) {
         onClick={() => simulation.set({ isPaused: !simulation.frame().isPaused })}
       >
         {isPaused ? t.run : t.pause}
+      </button>
+      <button type="button" title={t.back} aria-label={t.back} onClick={stepBack}>
+        ←
       </button>
       <button type="button" title={t.stepHint} onClick={() => void simulation.step().then(setHadMessage)}>
         {t.step}
@@ -87,7 +99,9 @@ function Controls({ simulation }: { simulation: LabSimulation }) {
         />
         {t.heartbeats}
       </label>
+      <ShareButton replay={replay} />
       <span class="time-status" role="status">
+        {oldestRevision === undefined ? null : t.noEarlier}
         {hadMessage ? null : t.noMessage(MAX_STEP_MS / 1000)}
       </span>
     </fieldset>
