@@ -63,7 +63,7 @@ async function useTimeByKeyboard(visit: PageVisit): Promise<void> {
   const { nowMs } = await frameOf(page);
   await afterFrames(page, 5);
   assert.equal((await frameOf(page)).nowMs, nowMs);
-  await press('Tab', 'Enter');
+  await press('Tab', 'Tab', 'Enter');
   await page.getByText('No message in 25 s').waitFor();
 
   for (const id of [1, 2, 3]) await caller.call('lab.control', { action: 'restart', role: 'zookeeper', id });

@@ -86,7 +86,7 @@ async function stepThroughElection(visit: PageVisit, folder: string): Promise<st
   await press('Check');
   await page.locator('.lesson-completed').waitFor();
   await look('elected');
-  await page.reload();
+  await page.goto(visit.url);
   assert.match(await page.locator('option[value="fiveServers"]').innerText(), /✓/);
   return `the events' votes in each of ${steps} steps`;
 }
