@@ -39,7 +39,7 @@ async function watchRecords({ page }: PageVisit, folder: string): Promise<string
   await page.getByRole('button', { name: 'Kill broker 1' }).click();
   await setSpeed(10);
   await page.locator('.server[data-broker="1"][data-state="offline"]').waitFor();
-  await page.locator('[data-client="shop"] .warn').waitFor({ state: 'detached' });
+  await page.locator('[data-client="shop"] .badge.warn').waitFor({ state: 'detached' });
   await setSpeed(1);
   const { frames, uncommitted, past } = await page.evaluate<Record<string, number>>('counts');
   assert.notEqual(uncommitted, 0);
