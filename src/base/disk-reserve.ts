@@ -5,6 +5,9 @@ const MIB = 1024 * 1024;
 const MIN_VOLUME_BYTES = 12 * MIB;
 const LISTED_TOPICS = 3;
 
+/** A volume is nearly full below this multiple of its reserve. Disks that fill together differ by less. */
+export const NEARLY_FULL_FACTOR = 1.5;
+
 export const RESERVE_SETTING = 'streamkeeper.disk.reserve.bytes';
 
 export const LOW_SPACE_REMEDY =
@@ -22,7 +25,10 @@ export function reserveBytesOf(totalBytes: number, setting: number | undefined):
 
 /** The free space below which users are warned. A percentage alone would include large volumes with gigabytes left. */
 export function lowSpaceBytesOf(totalBytes: number, setting: number | undefined): number {
-  return Math.max(1.5 * reserveBytesOf(totalBytes, setting), Math.min(totalBytes / 5, 512 * MIB));
+  return Math.max(
+    NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, setting),
+    Math.min(totalBytes / 5, 512 * MIB),
+  );
 }
 
 export interface TopicSize {

@@ -16,6 +16,13 @@ function isDirectory<F extends TreeFile>(node: Directory<F> | F | undefined): no
   return node !== undefined && 'entries' in node;
 }
 
+function sumOf<F extends TreeFile>(directory: Directory<F>, bytesOf: (file: F) => number): number {
+  let sum = 0;
+  for (const entry of directory.entries.values())
+    sum += isDirectory(entry) ? sumOf(entry, bytesOf) : bytesOf(entry);
+  return sum;
+}
+
 function copyEntries<F extends TreeFile>(from: Directory<F>, to: Directory<F>, copyOf: (file: F) => F): void {
   for (const [name, entry] of from.entries) {
     if (isDirectory(entry)) {
@@ -119,6 +126,11 @@ export class FileTree<F extends TreeFile> {
       node = entries?.get(stored);
     }
     return `/${names.join('/')}`;
+  }
+
+  /** Builds no paths, because a broker measures its volume often. */
+  totalBytes(bytesOf: (file: F) => number): number {
+    return sumOf(this.root, bytesOf);
   }
 
   /** Every file below a directory, with its canonical path. */

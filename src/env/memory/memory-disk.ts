@@ -120,8 +120,7 @@ export class MemoryDisk implements Disk {
   }
 
   volume(): { totalBytes: number; usableBytes: number } {
-    let used = 0;
-    for (const [, file] of this.tree.files()) used += file.allocatedBytes;
+    const used = this.tree.totalBytes((file) => file.allocatedBytes);
     return { totalBytes: this.capacityBytes, usableBytes: Math.max(0, this.capacityBytes - used) };
   }
 }

@@ -357,8 +357,6 @@ export class SimDisk {
   }
 
   usedBytes(): number {
-    let used = 0;
-    for (const [, file] of this.tree.files()) used += file.size;
-    return used;
+    return this.tree.totalBytes((file) => file.size);
   }
 }

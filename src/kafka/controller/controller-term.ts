@@ -105,7 +105,7 @@ export class ControllerTerm {
       deletion: this.#deletion,
     };
     this.#reassignments = new Reassignments(this.#machines, deps.store.admin, () => this.brokersChanged());
-    this.#elections = new LeaderElections(this.#machines, deps.store.admin);
+    this.#elections = new LeaderElections(this.#machines, deps.store);
     this.#recovery = new Recovery(this.#machines, deps, {
       checkBrokers: () => this.brokersChanged(),
       elected: (partitions) => this.#reassignments.isrsChanged(partitions),

@@ -5,7 +5,7 @@ import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { PartitionContext } from './controller-context.ts';
 import { electLeader } from './leader-election.ts';
 import type { Machines } from './machines.ts';
-import type { AdminPort, Watch } from './ports.ts';
+import type { AdminPort, BrokersPort, ControllerStore, Watch } from './ports.ts';
 
 /** The election type of an ElectLeaders request (KIP-460). */
 export type ElectionType = 'preferred' | 'unclean';
@@ -23,12 +23,14 @@ const noBroker = -1;
 export class LeaderElections {
   readonly #machines: Machines;
   readonly #admin: AdminPort;
+  readonly #brokers: BrokersPort;
   /** Identifies the last `/admin/preferred_replica_election` request that was handled. */
   #takenUp = -1;
 
-  constructor(machines: Machines, admin: AdminPort) {
+  constructor(machines: Machines, { admin, brokers }: ControllerStore) {
     this.#machines = machines;
     this.#admin = admin;
+    this.#brokers = brokers;
   }
 
   /** Handles ElectLeaders. */
@@ -95,7 +97,8 @@ export class LeaderElections {
       );
       if (elsewhere.length * 100 <= partitions.length * percentage) continue;
       const able = elsewhere.filter((partition) => this.#canPreferredLead(partition));
-      if (able.length === 0) continue;
+      // A leader on a full disk would refuse producers until it has resigned again.
+      if (able.length === 0 || (await this.#brokers.fullDisks()).has(broker)) continue;
       log.info('moving leadership back to the preferred replica', { broker, partitions: able.length });
       await states.moveOnline(able, { kind: 'preferred' });
     }

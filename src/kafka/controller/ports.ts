@@ -69,6 +69,8 @@ export interface BrokersPort {
     brokerId: number,
     watch?: Watch,
   ): Promise<{ epoch: number; rack: string | null; endpoints: Broker['endpoints'] } | null>;
+  /** The brokers that have full log directories. */
+  fullDisks(): Promise<{ has(brokerId: number): boolean }>;
   /** The broker's report of its suspect logs, as `topic-partition`. Null if it has stored none. */
   logs(
     brokerId: number,

@@ -17,7 +17,7 @@ export interface SpaceMonitorPorts {
   reclaim(): Promise<void>;
 }
 
-/** Watches the free space of the log directories, logs its changes, and reclaims space while it is low. */
+/** Watches the free space of the log directories, logs its changes, and reclaims space while one is nearly full. */
 export class SpaceMonitor {
   /** Called when a directory becomes full, and with the partition of each refused write. */
   onFull: ((refused?: TopicPartition) => void) | undefined;
@@ -64,7 +64,8 @@ export class SpaceMonitor {
     if (!space.isLow || space.reserveBytes === 0) return;
     this.timer ??= this.env.timers.after(LOW_SPACE_INTERVAL_MS, () => {
       this.timer = undefined;
-      void this.ports.reclaim();
+      // No earlier, because consumers of records with old timestamps depend on the interval of the retention check.
+      if (this.ports.liveLogDirs().some((logDir) => this.of(logDir).isNearlyFull)) void this.ports.reclaim();
       this.measure();
     });
   }

@@ -97,9 +97,9 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     askController,
     resign: (partition) => replicas.abandon(partition),
     setting: () => deps.config().streamkeeperDiskReserveBytes ?? undefined,
-    hasRole: (partition) => {
+    replicaOf: (partition) => {
       const replica = replicas.lookup(partition);
-      return !isRefused(replica) && !replica.isStopped;
+      return isRefused(replica) || replica.isStopped ? undefined : replica;
     },
   });
   const replicas: ReplicaManager = new ReplicaManager(env, {

@@ -2,7 +2,7 @@ import { hex } from '../../base/hex.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
-import { deleteIfExists, readNode } from './paths.ts';
+import { deleteIfExists, readChildren, readNode } from './paths.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import {
@@ -13,6 +13,8 @@ import {
   encodeBrokerId,
 } from './znodes/broker-id.ts';
 import { type BrokerLogs, brokerLogsPath, decodeBrokerLogs, encodeBrokerLogs } from './znodes/broker-logs.ts';
+import { controllerEpochPath } from './znodes/controller.ts';
+import { decodeFullDisks, type FullLogDirs, fullDisksPath } from './znodes/full-disks.ts';
 
 /** A broker and the zxid that created its registration: its epoch (KIP-380). */
 export interface RegisteredBroker extends BrokerRegistration {
@@ -152,6 +154,24 @@ export class BrokerStore {
     } catch (error) {
       if (!isZooKeeperError(error, 'NONODE')) throw error;
       this.#env.log.warn('cannot record the log directories, because /controller_epoch is missing', { path });
+    }
+  }
+
+  /** The brokers that have full log directories. */
+  async fullDisks(): Promise<Map<number, FullLogDirs>> {
+    return decodeFullDisks(await readChildren(this.#zk, controllerEpochPath));
+  }
+
+  /** Also replaces the znode of an earlier session, which would expire. */
+  async setFullDisks(brokerId: number, full: FullLogDirs | undefined): Promise<void> {
+    const paths = [fullDisksPath(brokerId, 'all'), fullDisksPath(brokerId, 'some')];
+    await Promise.all(paths.map((path) => deleteIfExists(this.#zk, path)));
+    if (full === undefined) return;
+    try {
+      await this.#zk.run((session) => session.create(fullDisksPath(brokerId, full), null, 'ephemeral'));
+    } catch (error) {
+      // The request was repeated after a connection loss.
+      if (!isZooKeeperError(error, 'NODEEXISTS')) throw error;
     }
   }
 

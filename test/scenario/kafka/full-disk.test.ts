@@ -20,12 +20,15 @@ async function stage(cluster: ClusterSimulation, configs: Record<string, string>
   const clients = await Promise.all(ids.map((id) => cluster.connect(id)));
   const state = async () => (await cluster.partitions('traces'))[0];
   let keys = 0;
-  const produce = async (producer: { producerId?: bigint; baseSequence?: number } = {}) => {
+  const produce = async (
+    producer: { producerId?: bigint; baseSequence?: number; timestamp?: number } = {},
+    acks = -1,
+  ) => {
     const timestamp = Math.floor(sim.epochMs + sim.nowMs);
     const records = keyedBatch({ records: [[`${keys++}`, 'x'.repeat(10_000)]], timestamp, ...producer });
     const topicData = [{ name: 'traces', partitionData: [{ index: 0, records }] }];
     const client = clients[((await state())?.leader ?? 0) - 1];
-    const response = await client?.call(Produce, 9, { acks: -1, timeoutMs: 2000, topicData });
+    const response = await client?.call(Produce, 9, { acks, timeoutMs: 2000, topicData });
     return response?.responses[0]?.partitionResponses[0] ?? assert.fail('no leader');
   };
   return {
@@ -55,12 +58,15 @@ function run(
   brokers: number,
   test: (parts: Awaited<ReturnType<typeof stage>>) => Promise<void>,
   configs = {},
+  brokerSettings = {},
 ) {
   const settings = {
     [SETTING]: `${RESERVE_BYTES}`,
     'offsets.topic.num.partitions': '1',
     'offsets.topic.replication.factor': `${brokers}`,
+    'leader.imbalance.check.interval.seconds': '10',
     'log.cleaner.io.buffer.size': '20000',
+    ...brokerSettings,
   };
   return new ClusterSimulation(1, settings).run(brokers, async (cluster) =>
     test(await stage(cluster, configs)),
@@ -160,3 +166,58 @@ it('a compaction whose copy does not fit is given up once, and runs when there i
     },
     { 'cleanup.policy': 'compact', 'segment.bytes': '250000' },
   ));
+
+it('new partitions and the leader balance avoid a full broker until it has room', () =>
+  run(3, async ({ cluster, admin, leave, state, logged }) => {
+    const brokersOf = async (name: string) => {
+      await cluster.sim.advance(500);
+      return [...new Set((await cluster.partitions(name)).flatMap(({ replicas }) => replicas))].sort();
+    };
+    const create = async (name: string, replicationFactor: number) => {
+      await admin.createTopics([{ name, partitions: 3, replicationFactor }]);
+      return brokersOf(name);
+    };
+    await leave(RESERVE_BYTES - 1000, [1], 30_000);
+    assert.equal(logged(/traces-0 leaves the ISR/), 1);
+    assert.deepEqual(await create('single', 1), [2, 3]);
+    await admin.createPartitions([{ topic: 'single', totalCount: 6 }]);
+    assert.deepEqual(await brokersOf('single'), [2, 3]);
+    assert.deepEqual(await create('triple', 3), [1, 2, 3]);
+    await leave(10 * RESERVE_BYTES, [1], 13_000);
+    assert.deepEqual(await create('later', 1), [1, 2, 3]);
+    assert.equal((await state())?.leader, 1);
+  }));
+
+it('a full leader resigns only when its followers have the records written with acks=1', () =>
+  run(
+    3,
+    async ({ cluster, leave, produce, state }) => {
+      await leave(3 * RESERVE_BYTES, [1]);
+      for (const id of [2, 3])
+        cluster.sim.network.setLink('broker-1', `broker-${id}`, { minDelayMs: 50, maxDelayMs: 50 });
+      let acknowledged = 0;
+      while ((await produce({}, 1)).errorCode === ErrorCode.NONE) acknowledged++;
+      await cluster.sim.advance(3000);
+      assert.deepEqual([(await state())?.leader, (await produce()).baseOffset], [2, acknowledged]);
+    },
+    {},
+    { 'replica.fetch.max.bytes': '1000' },
+  ));
+
+it('expired records stay until the retention check unless the disk is nearly full', () =>
+  run(1, async ({ cluster, leave, produce, logged }) => {
+    const { disk } = cluster.host(1);
+    for (let count = 0; count < 100; count++) await produce({ timestamp: 1 });
+    await leave(2 * RESERVE_BYTES, [1], 8000);
+    assert.equal(logged(/Disk space is low/), 1);
+    assert.ok(disk.usedBytes() > 10 * RESERVE_BYTES);
+    await leave(1.4 * RESERVE_BYTES);
+    assert.ok(disk.usedBytes() < RESERVE_BYTES);
+  }));
+
+it('the doctor does not warn about a volume that always reports no free space', () =>
+  new ClusterSimulation(1).run(0, async (cluster) => {
+    cluster.host(1).env.disk.volume = () => ({ totalBytes: 2 ** 40, usableBytes: 0 });
+    await cluster.startBroker(1);
+    assert.deepEqual(await checkDiskSpace(new Admin(cluster.sim.host('client').env, kafka), [1]), []);
+  }));

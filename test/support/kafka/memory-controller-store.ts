@@ -81,6 +81,7 @@ export class MemoryControllerStore implements ControllerStore {
   };
 
   readonly brokers: BrokersPort = {
+    fullDisks: async () => new Map(),
     ids: (watch) => this.#read('brokers', watch, [...this.registrations.keys()]),
     broker: (id, watch) => this.#read(`broker ${id}`, watch, this.registrations.get(id) ?? null),
     logs: async (id) => this.reports.get(id) ?? null,

@@ -9,7 +9,7 @@ import {
 } from '../../../wire/kafka/topic-name.ts';
 import { waitingDeletionRemedy } from '../../../wire/kafka/waiting-deletions.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import type { ReplicaAssignment } from '../../metadata/model.ts';
+import type { Broker, ReplicaAssignment } from '../../metadata/model.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import { isZooKeeperError } from '../../zk/port.ts';
@@ -47,7 +47,7 @@ export interface CreatedTopic {
 
 export interface TopicAdminDependencies {
   metadata: MetadataCache;
-  stores: Pick<ZkStores, 'topics'>;
+  stores: Pick<ZkStores, 'topics' | 'brokers'>;
   random: Random;
   log: Log;
   /** Current values of `num.partitions` and `default.replication.factor`. */
@@ -105,7 +105,7 @@ export class TopicAdmin {
     if (metadata.image.topic(name) !== undefined) return alreadyExists(name);
     const configs = this.#configs(topic);
     if (isApiError(configs)) return configs;
-    const planned = this.#replicas(topic);
+    const planned = await this.#replicas(topic);
     if (isApiError(planned)) return planned;
     const { replicas } = planned;
     const invalid = (await this.#nameError(name)) ?? newTopicAssignmentError(replicas);
@@ -147,7 +147,7 @@ export class TopicAdmin {
     validateOnly: boolean,
     permit?: MutationPermit,
   ): Promise<{ partitions: number } | ApiError> {
-    const { stores, random, metadata, log } = this.#parts;
+    const { stores, random, log } = this.#parts;
     const existing = topicNameError(name) === null ? await stores.topics.assignment(name) : null;
     if (existing === null || existing.partitions.size === 0) {
       return apiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${name}' does not exist.`);
@@ -174,8 +174,8 @@ export class TopicAdmin {
           : `Topic currently has ${old.size} partitions, which is higher than the requested ${count}.`,
       );
     }
-    const brokers = [...metadata.image.brokers.values()];
     const like = old.get(0)?.replicas ?? [];
+    const brokers = await this.#brokersFor(like.length);
     const added =
       assignments === null
         ? planAssignment(
@@ -216,8 +216,18 @@ export class TopicAdmin {
     return new Map([...topic.configs].map(([key, value]) => [key, value ?? '']));
   }
 
-  #replicas(topic: NewTopic): { replicas: Replicas } | ApiError {
-    const { metadata, random, defaults } = this.#parts;
+  /** The running brokers, without those whose disks are all full if the others are enough. */
+  async #brokersFor(replicationFactor: number): Promise<Broker[]> {
+    const { metadata, stores } = this.#parts;
+    const brokers = [...metadata.image.brokers.values()];
+    if (brokers.length <= replicationFactor) return brokers;
+    const full = await stores.brokers.fullDisks();
+    const withRoom = brokers.filter(({ id }) => full.get(id) !== 'all');
+    return withRoom.length >= replicationFactor ? withRoom : brokers;
+  }
+
+  async #replicas(topic: NewTopic): Promise<{ replicas: Replicas } | ApiError> {
+    const { random, defaults } = this.#parts;
     if (topic.assignments.size > 0) {
       if (topic.numPartitions !== brokerDefault || topic.replicationFactor !== brokerDefault) {
         return apiError(
@@ -228,14 +238,15 @@ export class TopicAdmin {
       }
       return { replicas: topic.assignments };
     }
-    const { numPartitions, replicationFactor } = defaults();
+    const { numPartitions, replicationFactor: defaultFactor } = defaults();
+    const replicationFactor =
+      topic.replicationFactor === brokerDefault ? defaultFactor : topic.replicationFactor;
     return planAssignment(
       {
-        brokers: [...metadata.image.brokers.values()],
+        brokers: await this.#brokersFor(replicationFactor),
         stoppedBrokers: this.#parts.stoppedBrokers,
         partitions: topic.numPartitions === brokerDefault ? numPartitions : topic.numPartitions,
-        replicationFactor:
-          topic.replicationFactor === brokerDefault ? replicationFactor : topic.replicationFactor,
+        replicationFactor,
       },
       random,
     );

@@ -70,6 +70,11 @@ export class Leadership {
     return this.current.isr;
   }
 
+  /** The partition epoch of the ISR. Undefined while a change is pending. */
+  get committedEpoch(): number | undefined {
+    return this.current.change === undefined ? this.partitionEpoch : undefined;
+  }
+
   get isrState(): IsrState {
     return this.current;
   }

@@ -1,5 +1,6 @@
 import { CoalescedTask } from '../../../base/coalesced-task.ts';
-import { reserveBytesOf } from '../../../base/disk-reserve.ts';
+import { NEARLY_FULL_FACTOR, reserveBytesOf } from '../../../base/disk-reserve.ts';
+import { pause } from '../../../base/pause.ts';
 import type { Volume } from '../../../env/disk.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
@@ -8,25 +9,32 @@ import type { ReplicaEnds } from '../../inter-broker/replica-ends.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
 import type { LeaderAndIsrPartition } from '../../metadata/controller-commands.ts';
+import type { Partition } from '../../replica/partition/partition.ts';
+import { FullDiskReport, type FullDiskReportDependencies } from './full-disk-report.ts';
 import type { IncompleteReplicasDependencies } from './incomplete-replicas.ts';
 
 const CHECK_INTERVAL_MS = 1000;
 const QUERY_TIMEOUT_MS = 1000;
 /** Long enough for the next leader to resign too, if it is also full, without this one being elected again. */
 const OFFLINE_MS = 5000;
-/** A replica has room above this multiple of its reserve. Disks that fill together differ by less. */
-const ROOM_FACTOR = 1.5;
+/** How long a leader waits for its followers before it resigns. One of them may have failed. */
+const REPLICATION_WAIT_MS = 1000;
+const REPLICATION_POLL_MS = 20;
 
-interface FullReplicasDependencies extends Omit<IncompleteReplicasDependencies, 'replicaEnds'> {
+interface FullReplicasDependencies
+  extends Omit<IncompleteReplicasDependencies, 'replicaEnds'>,
+    FullDiskReportDependencies {
   readonly replicaEnds: Pick<ReplicaEnds, 'volumesOf'>;
   /** The current `streamkeeper.disk.reserve.bytes`. */
   readonly setting: () => number | undefined;
-  /** Whether a replica leads or follows. */
-  readonly hasRole: (partition: TopicPartition) => boolean;
+  /** The replica, if it leads or follows. */
+  readonly replicaOf: (partition: TopicPartition) => Partition | undefined;
 }
 
 interface Resigned {
   readonly log: UnifiedLog;
+  /** The last partition epoch of a leader, and -1 for a follower. */
+  readonly partitionEpoch: number;
   /** While offline, it fails LeaderAndIsr, so that any controller, Apache's too, removes it from the ISR. */
   phase: 'offline' | 'returning';
   /** When the controller was last asked for its role. */
@@ -40,6 +48,7 @@ interface Resigned {
  */
 export class FullReplicas {
   private readonly deps: FullReplicasDependencies;
+  private readonly report: FullDiskReport;
   private readonly resigned = new Map<string, Resigned>();
   /** The partitions with a refused write in this check interval, and in the one before. */
   private refused = new Set<string>();
@@ -50,6 +59,7 @@ export class FullReplicas {
 
   constructor(deps: FullReplicasDependencies) {
     this.deps = deps;
+    this.report = new FullDiskReport(deps);
     deps.logs.space.onFull = (partition) => {
       if (partition !== undefined) {
         const key = topicPartitionKey(partition);
@@ -65,8 +75,13 @@ export class FullReplicas {
   /** The result for a replica that must not take this role. Undefined if it may. */
   withheld(state: LeaderAndIsrPartition): ErrorCode | undefined {
     const replica = this.resigned.get(topicPartitionKey(state));
-    if (replica?.phase !== 'offline') return undefined;
-    if (!replica.log.isClosed && this.othersInSync(state).length > 0) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (replica === undefined) return undefined;
+    if (!replica.log.isClosed) {
+      if (replica.phase === 'offline' && this.othersInSync(state).length > 0)
+        return ErrorCode.KAFKA_STORAGE_ERROR;
+      // With an older ISR, it would acknowledge records that an in-sync replica lacks.
+      if (state.partitionEpoch < replica.partitionEpoch) return ErrorCode.STALE_CONTROLLER_EPOCH;
+    }
     replica.phase = 'returning';
     return undefined;
   }
@@ -110,17 +125,22 @@ export class FullReplicas {
   }
 
   private async check(): Promise<void> {
-    const { logs, brokerId, askController, hasRole } = this.deps;
+    const { logs, brokerId, askController, replicaOf } = this.deps;
     if (this.isClosed) return;
+    void this.report.update();
     if ([...this.resigned.values()].filter((replica) => this.advance(replica)).length > 0) askController();
     const inSync = [...logs.allLogs()].filter(
       (log) =>
-        this.lacksRoom(log) && hasRole(log.topicPartition) && this.stateOf(log)?.isr.includes(brokerId),
+        this.lacksRoom(log) && replicaOf(log.topicPartition) && this.stateOf(log)?.isr.includes(brokerId),
     );
     const leads = (log: UnifiedLog): boolean => this.stateOf(log)?.leader === brokerId;
     this.resign(inSync.filter((log) => !leads(log)));
     this.resign(await this.replaceable(inSync.filter(leads)));
-    if (!this.isAnyFull && this.resigned.size + this.refused.size + this.refusedBefore.size === 0)
+    if (
+      !this.isAnyFull &&
+      this.report.isEmpty &&
+      this.resigned.size + this.refused.size + this.refusedBefore.size === 0
+    )
       this.stopChecking?.();
   }
 
@@ -147,32 +167,51 @@ export class FullReplicas {
     const found = leaders.filter((log, index) =>
       volumes[index]?.some((volume) => this.hasRoom(volume) ?? this.wasRefused(log)),
     );
+    await this.replicated(found);
     // The deletion that has made room there may have done so here too.
     await Promise.all(found.map(({ space }) => space.measure()));
     return found.filter((log) => this.lacksRoom(log));
   }
 
+  /** Lets the followers fetch what was acknowledged with acks=1, which the next leader would otherwise lack. */
+  private async replicated(leaders: readonly UnifiedLog[]): Promise<void> {
+    for (
+      let waitedMs = 0;
+      waitedMs < REPLICATION_WAIT_MS && !this.isClosed;
+      waitedMs += REPLICATION_POLL_MS
+    ) {
+      if (leaders.every((log) => log.isClosed || log.highWatermark >= log.logEndOffset)) return;
+      await pause(this.deps.env.timers, REPLICATION_POLL_MS);
+    }
+  }
+
   private hasRoom({ totalBytes, usableBytes }: Volume): boolean | undefined {
     if (totalBytes <= 0 || usableBytes <= 0) return undefined;
-    return usableBytes > ROOM_FACTOR * reserveBytesOf(totalBytes, this.deps.setting());
+    return usableBytes > NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, this.deps.setting());
   }
 
   private resign(candidates: readonly UnifiedLog[]): void {
-    const { env, resign, askController } = this.deps;
+    const { env, resign, askController, replicaOf } = this.deps;
     const logs = candidates.filter((log) => !log.isClosed && this.othersInSync(this.stateOf(log)).length > 0);
-    if (this.isClosed || logs.length === 0) return;
+    if (this.isClosed) return;
+    let hasResigned = false;
     for (const log of logs) {
+      const leadership = replicaOf(log.topicPartition)?.leadership;
+      const partitionEpoch = leadership === undefined ? -1 : leadership.committedEpoch;
+      // If it led again in this leader epoch, it would not know the result of its pending ISR change.
+      if (partitionEpoch === undefined) continue;
       const key = topicPartitionKey(log.topicPartition);
       env.log.warn(`${key} leaves the ISR, because the disk of ${log.logDir} is full`);
-      this.resigned.set(key, { log, phase: 'offline', askedMs: env.clock.monotonicMs() });
+      this.resigned.set(key, { log, partitionEpoch, phase: 'offline', askedMs: env.clock.monotonicMs() });
       resign(log.topicPartition);
+      hasResigned = true;
     }
-    askController();
+    if (hasResigned) askController();
   }
 
   /** Returns whether the controller must resend the replica's role. */
   private advance(replica: Resigned): boolean {
-    const { env, brokerId, hasRole } = this.deps;
+    const { env, brokerId, replicaOf } = this.deps;
     const { log } = replica;
     const state = this.stateOf(log);
     const nowMs = env.clock.monotonicMs();
@@ -185,7 +224,7 @@ export class FullReplicas {
     } else {
       // A controller that handles the failure late stops the replica again.
       if (!isDue) return false;
-      const isDone = log.isClosed || hasRole(log.topicPartition);
+      const isDone = log.isClosed || replicaOf(log.topicPartition) !== undefined;
       if (isDone || state?.replicas.includes(brokerId) !== true)
         this.resigned.delete(topicPartitionKey(log.topicPartition));
       if (isDone) return false;

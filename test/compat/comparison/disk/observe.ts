@@ -1,3 +1,4 @@
+import { reserveBytesOf } from '../../../../src/base/disk-reserve.ts';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { ClusterSimulation, Servers } from '../../../support/kafka/cluster-simulation.ts';
@@ -12,10 +13,16 @@ export type Observed = {
   readonly takesAllRecords: boolean;
   /** Its longest pause, if it is never stopped. */
   readonly longestWaitMs: number | undefined;
+  /** Acknowledged records whose offset a later leader has given to another. */
+  readonly overwrittenRecords: number;
   readonly reads: boolean;
   readonly commits: boolean;
   readonly endsTransaction: boolean;
   readonly writesOtherTopic: boolean;
+  /** To every partition of a new topic with one replica. */
+  readonly writesNewTopic: boolean;
+  /** The running brokers that could take those writes without the bytes of a reserve. */
+  readonly brokersWithRoom: number;
   /** After the large topic's records are removed, within {@link TIMEOUT_MS}. */
   readonly resumes: boolean;
   readonly returnsToFullIsr: boolean;
@@ -32,6 +39,8 @@ const OTHER = 'orders';
 /** The clients and the operator of one cell. */
 class Users {
   readonly admin: Admin;
+  /** The acknowledged offsets of the large topic. */
+  readonly offsets: number[] = [];
   private readonly cluster: ClusterSimulation;
   private readonly bootstrapServers: string;
 
@@ -61,6 +70,19 @@ class Users {
     return this.succeeds(this.producer().send({ topic: OTHER, value: 'an order' }));
   }
 
+  async writesNewTopic(): Promise<boolean> {
+    const topic = {
+      name: 'new',
+      partitions: 6,
+      replicationFactor: 1,
+      configs: { 'min.insync.replicas': '1' },
+    };
+    if (!(await this.succeeds(this.admin.createTopics([topic])))) return false;
+    const producer = this.producer();
+    const send = (partition: number) => producer.send({ topic: topic.name, partition, value: 'a record' });
+    return this.succeeds(Promise.all(Array.from({ length: topic.partitions }, (_, index) => send(index))));
+  }
+
   /** Whether a read_committed consumer gets a record with this value. */
   reads(value: string): Promise<boolean> {
     const { cluster } = this;
@@ -85,6 +107,7 @@ class Users {
       const startedMs = sim.nowMs;
       const sends = Array.from({ length }, () => producer.send({ topic: LARGE, value: VALUE }));
       if (!(await this.succeeds(Promise.all(sends)))) return undefined;
+      for (const { offset } of await Promise.all(sends)) if (offset >= 0) this.offsets.push(offset);
       longestMs = Math.max(longestMs, Math.round(sim.nowMs - startedMs));
       if (filled === 'slowly') await sim.advance(200);
     }
@@ -117,6 +140,12 @@ async function fillDisks(site: Site, users: Users, cell: DiskCell): Promise<numb
   return waitMs;
 }
 
+function hasRoom({ volumes }: Site, cell: DiskCell, id: number): boolean {
+  const volume = volumes.get(id);
+  if (volume === undefined || cell.directories === 'two on separate volumes') return true;
+  return volume.freeBytes >= reserveBytesOf(VOLUMES[cell.volume].totalBytes, undefined);
+}
+
 async function play(site: Site, cell: DiskCell): Promise<Observed> {
   const { cluster } = site;
   const { ids, limited } = CLUSTERS[cell.cluster];
@@ -138,11 +167,14 @@ async function play(site: Site, cell: DiskCell): Promise<Observed> {
   const whileFull = {
     takesAllRecords: longestWaitMs !== undefined,
     longestWaitMs,
+    overwrittenRecords: users.offsets.length - new Set(users.offsets).size,
     reads: await users.reads('an order'),
     commits: await users.succeeds(commit()),
     endsTransaction:
       (await users.succeeds(transactional.commitTransaction())) && (await users.reads('an invoice')),
     writesOtherTopic: await users.writes(),
+    writesNewTopic: await users.writesNewTopic(),
+    brokersWithRoom: [...cluster.brokers.keys()].filter((id) => hasRoom(site, cell, id)).length,
   };
   for (const id of cell.freed === 'by deletion after a restart' ? limited : []) {
     if (!(await users.succeeds(cluster.stop(id)))) cluster.kill(id);

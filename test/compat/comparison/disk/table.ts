@@ -16,24 +16,30 @@ export const diskTable = defineTable<DiskCell, Observed>({
   measures: {
     takesAllRecords: moreIsBetter,
     longestWaitMs: (ours = 0, theirs = 0) => slowerByMoreThan(500)(ours, theirs),
+    overwrittenRecords: lessIsBetter,
     reads: moreIsBetter,
     commits: moreIsBetter,
     endsTransaction: moreIsBetter,
     writesOtherTopic: moreIsBetter,
+    writesNewTopic: moreIsBetter,
+    // Only the evidence for a trade-off.
+    brokersWithRoom: () => false,
     resumes: moreIsBetter,
     returnsToFullIsr: moreIsBetter,
     exits: lessIsBetter,
     warningWithoutCause: lessIsBetter,
   },
   observe,
-  tradeOff(cell, measure) {
+  tradeOff(cell, measure, { theirs }) {
     const { ids, limited } = CLUSTERS[cell.cluster];
-    const withRoom = ids.length - limited.length;
-    if (!fills(cell) || withRoom >= 2) return undefined;
-    if (measure === 'writesOtherTopic' && cell.directories !== 'two on separate volumes')
-      return 'the write needs a full volume, and so the bytes of its reserve';
-    if (measure === 'takesAllRecords' && withRoom === 0 && cell.filled === 'at full speed with acks=1')
-      return 'more than a volume holds is acknowledged only if failovers lose records';
+    const minIsr = Math.min(2, ids.length);
+    if (
+      (measure === 'writesOtherTopic' && theirs.brokersWithRoom < minIsr) ||
+      (measure === 'writesNewTopic' && theirs.brokersWithRoom === 0)
+    )
+      return 'the other side has written into the bytes of the reserve';
+    if (measure === 'takesAllRecords' && limited.length === ids.length && theirs.overwrittenRecords > 0)
+      return 'the other side has acknowledged more than a volume holds, and lost records';
     return undefined;
   },
 });
