@@ -261,7 +261,7 @@ export function declareRecordCommands(program: Command): void {
   kafka(program.command('consume').argument('<topic...>').description('print records'))
     .option('-p, --partition <n>', 'only this partition', numbers)
     .option('-o, --offset <where>', 'beginning, end, stored, N, -N (the last N of each partition), or s@TIME')
-    .addOption(implying('exit', '--until <where>', 'stop before this offset or @TIME'))
+    .addOption(implying('exit', '--until <where>', 'stop before this offset or @TIME; not with --group'))
     .option('-n, --count <n>', 'exit after this many records', wholeNumber(0))
     .option('-e, --exit', 'exit after the last record')
     .option('-g, --group <id>', 'read as a member of this group')

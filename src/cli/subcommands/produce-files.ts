@@ -88,7 +88,11 @@ function problemOf(record: NumberedRecord, flags: ImportFlags): string | undefin
     return 'the record was decoded with a schema, and its bytes are missing: export it with consume --json and without --decode, or import it in the console';
   if (flags.keepPartitions && record.partition === undefined)
     return 'the record has no partition: add one, or omit --keep-partitions';
-  if (flags.keepTimestamps && (record.timestamp ?? record.exactTimestamp) === undefined)
+  if (
+    flags.keepTimestamps &&
+    !record.isStoredWithoutTimestamp &&
+    (record.timestamp ?? record.exactTimestamp) === undefined
+  )
     return 'the record has no timestamp in milliseconds, or in ISO 8601 with a time zone: add one, or omit --keep-timestamps';
   return undefined;
 }

@@ -14,6 +14,7 @@ import { missingTopics } from './notices.ts';
 import { jsonText } from './output.ts';
 import { valueSubjectOf } from './plain-records.ts';
 import { checkFiles, eachExported, type ImportFlags, type InputRecord, wholeFile } from './produce-files.ts';
+import { ProduceOutcomes } from './produce-outcomes.ts';
 import { LoggedProgress, Progress } from './progress.ts';
 import type { EncodeFlags } from './record-encoder.ts';
 import { unescaped } from './record-format.ts';
@@ -35,6 +36,12 @@ interface ProduceFlags extends EncodeFlags, ImportFlags {
 
 type Context = SubcommandContext<ProduceFlags>;
 
+class ReportingProducer extends Producer {
+  reportRetriesTo(outcomes: ProduceOutcomes): void {
+    this.sender.onRetry = (error) => outcomes.retry(error);
+  }
+}
+
 /** The `produce` subcommand. Sends the given values, files or exports, or each line of standard input. */
 export async function produce(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
@@ -53,28 +60,41 @@ export async function produce(context: Context): Promise<number> {
     missingTopics(context, [topic]).then((topics) => topics.get(topic)),
     isPlain ? valueSubjectOf(context, topic) : undefined,
   ]);
-  const producer = new Producer<Sendable, Sendable>(clientEnv(context), {
+  const producer = new ReportingProducer(clientEnv(context), {
     ...options,
     ...connectionWarnings(context.output, flags),
   });
   const progress = new (flags.import ? LoggedProgress : Progress)(output, env.clock, 'records');
-  const counts = { sent: 0, failed: 0 };
+  const outcomes = new ProduceOutcomes(output);
+  producer.reportRetriesTo(outcomes);
   const reported = new Set<string>();
   const rejected = new AbortController();
   const stopped = AbortSignal.any([signal, rejected.signal]);
-  const fail = (error: unknown, where = ''): void => {
+  const fail = (error: unknown, where = '', index = 0): void => {
     if (flags.import) rejected.abort();
-    if (counts.failed++ === 0) progress.end();
+    if (outcomes.failed === 0) progress.end();
+    outcomes.fail(error, where, index);
     const text = failureText(error);
     // In text mode, print each distinct error only once.
-    if (output.json || !reported.has(text)) output.error(failureCode(error), where + text);
+    if (output.json || !reported.has(text))
+      output.error(failureCode(error), where + text + outcomes.causeOf(error));
     reported.add(text);
   };
-  const failingAt = (where: string) => (error: unknown) => fail(error, where);
+  const failingAt = (where: string, index: number) => (error: unknown) => fail(error, where, index);
+  let hasWarnedOfTimestamp = false;
   let number = 0;
   const send = async (line: InputRecord, where?: string): Promise<void> => {
     let record: ProducerRecord<Sendable, Sendable> = line;
     number++;
+    const index = outcomes.start(where);
+    if (
+      flags.keepTimestamps &&
+      !hasWarnedOfTimestamp &&
+      (line.timestamp ?? line.exactTimestamp) === undefined
+    ) {
+      output.warn(`${where}records that were stored without a timestamp (-1) get the current time`);
+      hasWarnedOfTimestamp = true;
+    }
     if (
       number === 1 &&
       !flags.import &&
@@ -93,18 +113,18 @@ export async function produce(context: Context): Promise<number> {
     try {
       if (encode !== undefined) record = { ...line, ...encode(line) };
     } catch (error) {
-      fail(error, where ?? `record ${number}: `);
+      fail(error, where ?? `record ${number}: `, index);
       return;
     }
     producer.send(record).then(
       (metadata) => {
-        counts.sent++;
+        outcomes.acknowledge(metadata.partition);
         if (missing !== undefined) output.warn(`topic ${topic} did not exist, and was created${missing}`);
         missing = undefined;
         if (output.json) output.raw(`${jsonText(metadata)}\n`);
-        else progress.update(counts.sent);
+        else progress.update(outcomes.sent);
       },
-      where === undefined ? fail : failingAt(where),
+      where === undefined ? fail : failingAt(where, index),
     );
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
     // Only an import waits, because a program may write all its lines before it reads the results.
@@ -124,6 +144,7 @@ export async function produce(context: Context): Promise<number> {
     }
     if (signal.aborted) throw new CliError('interrupted before the end of the input');
   };
+  const watch = flags.timeout === undefined ? undefined : outcomes.watch(env, flags.timeout);
   let inputError: unknown;
   try {
     if (files.length > 0) for (const path of files) await sendFile(path);
@@ -134,15 +155,15 @@ export async function produce(context: Context): Promise<number> {
     if (files.length === 0) throw error;
     inputError = error;
   } finally {
-    await closeProducer(producer, signal);
+    await closeProducer(producer, signal).finally(() => watch?.cancel());
     progress.end();
   }
-  const summary = `sent ${counts.sent} records to ${topic}${counts.failed > 0 ? `, ${counts.failed} failed` : ''}`;
+  const summary = flags.import ? outcomes.importSummary(topic) : outcomes.summary(topic);
   if (inputError !== undefined)
     output.error(failureCode(inputError), `${failureText(inputError)} (${summary})`);
   else if (rejected.signal.aborted) throw new CliError(`the import has stopped (${summary})`);
   else output.remark(summary);
-  return counts.failed > 0 || inputError !== undefined ? EXIT.failed : EXIT.ok;
+  return outcomes.failed > 0 || inputError !== undefined ? EXIT.failed : EXIT.ok;
 }
 
 /** Returns the paths that `--import` or `--file` reads. */

@@ -39,6 +39,8 @@ export interface ParsedRecord {
   readonly timestamp: number | undefined;
   /** An exported timestamp that has too many digits for `timestamp`. */
   readonly exactTimestamp?: bigint | undefined;
+  /** Whether the timestamp is -1, with which Kafka stores a record that has none. */
+  readonly isStoredWithoutTimestamp?: boolean;
   /** Whether `consume --decode` has replaced the bytes of the key or the value with JSON. */
   readonly isDecoded?: boolean;
   readonly key: FileContent;
@@ -93,6 +95,7 @@ export function jsonRecord(json: string): ParsedRecord {
     partition: wholeOf(plain('partition')),
     timestamp,
     exactTimestamp: isStored && timestamp === undefined ? BigInt(time) : undefined,
+    ...(time === '-1' && { isStoredWithoutTimestamp: true }),
     isDecoded: SCHEMA_MEMBERS.some((name) => name in record),
     key: part(KEY),
     value: part(VALUE),
@@ -220,6 +223,7 @@ function csvRecord(cell: (name: string) => string | undefined): ParsedRecord {
   return {
     partition: wholeOf(cell('partition')),
     timestamp: timestampOf(cell('timestamp')),
+    ...(cell('timestamp') === '-1' && { isStoredWithoutTimestamp: true }),
     key: part('key'),
     value: part('value'),
     headers: headersOf(parseJson(headers), () => headers),

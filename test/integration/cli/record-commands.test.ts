@@ -27,7 +27,17 @@ describe('the commands for records', () => {
 
   before(async () => {
     cluster = await startCluster({
-      topics: { source: 3, copy: 3, partial: 1, files: 1, wrapped: 1, payments: 1 },
+      topics: {
+        source: 3,
+        copy: 3,
+        partial: 1,
+        files: 1,
+        wrapped: 1,
+        payments: 1,
+        untimed: 1,
+        full: 1,
+        stopped: 2,
+      },
       config: { 'log.cleaner.backoff.ms': 50 },
       logLevel: 'silent',
     });
@@ -88,6 +98,44 @@ describe('the commands for records', () => {
     assert.match(rejected.stderr, /line 1: .*larger.*\n.*sent 0 records to partial, 1 failed/);
     assert.deepEqual([decoded.code, rejected.code], [1, 1]);
     await cluster.topic('partial').shouldHave(['a']);
+  });
+
+  it('produce --keep-timestamps gives the current time to records without one, and warns once', async () => {
+    const line = '{"timestamp":-1,"timestampType":"CreateTime","value":"a"}\n';
+    const { code, stderr } = await run('produce untimed --keep-timestamps', file(line + line));
+    assert.equal(code, 0, stderr);
+    assert.equal(stderr.match(/get the current time/g)?.length, 1);
+    const records = await cluster.topic('untimed').read();
+    assert.deepEqual(
+      records.map(({ timestamp }) => timestamp > startMs),
+      [true, true],
+    );
+  });
+
+  it('produce prints the reason for its retries once, and succeeds after a warning about --timeout', async () => {
+    cluster.faults.on({ api: 'Produce', topic: 'full' }).error('KAFKA_STORAGE_ERROR').times(2);
+    const { code, stderr } = await run('produce full a --timeout 1s -X retry.backoff.ms=1000');
+    assert.equal(code, 0, stderr);
+    assert.equal(stderr.match(/KAFKA_STORAGE_ERROR\)\. Retrying/g)?.length, 1);
+    assert.equal(stderr.match(/--timeout limits only/g)?.length, 1);
+  });
+
+  it('produce --import names the cause and the lines that may have been written after SIGTERM', async () => {
+    cluster.faults.on({ api: 'Produce', topic: 'stopped', partition: 1 }).error('KAFKA_STORAGE_ERROR');
+    const args = ['produce', 'stopped', '--keep-partitions', '-b', cluster.bootstrapServers];
+    const child = spawn(process.execPath, [launcher('streamkeeper'), ...args], {
+      timeout: 60_000,
+      killSignal: 'SIGKILL',
+    });
+    let stderr = '';
+    child.stderr.on('data', (chunk) => {
+      stderr += chunk;
+      if (!child.killed && stderr.includes('Retrying')) child.kill();
+    });
+    child.stdin.write([0, 1, 0].map((partition) => `{"partition":${partition},"value":"a"}\n`).join(''));
+    await once(child, 'close');
+    assert.match(stderr, /error: line 2: .*closed.*KAFKA_STORAGE_ERROR/);
+    assert.match(stderr, /sent 2 .*1 unacknowledged; all records before line 2 .* to line 3 may have been/);
   });
 
   it('produce without --import sends an exported record as a value, and names the flag', async () => {
