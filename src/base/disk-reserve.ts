@@ -13,6 +13,12 @@ export const RESERVE_SETTING = 'streamkeeper.disk.reserve.bytes';
 export const LOW_SPACE_REMEDY =
   'add space, or free it with "streamkeeper topic delete TOPIC" or "streamkeeper topic trim TOPIC --before -1"';
 
+/**
+ * Whether all of a broker's log directories refuse producers. It is not a setting, and DescribeConfigs returns it only by name.
+ * The free space does not tell: it may be a placeholder, and omits the blocks that only root can use.
+ */
+export const DISK_FULL_KEY = 'streamkeeper.disk.full';
+
 /** For a server that has met ENOSPC. With this much, it starts and can delete a topic. */
 export const NO_SPACE_REMEDY =
   'Free at least 8 MiB on the volume (removing segment files or transaction logs loses records)';

@@ -1,4 +1,4 @@
-import { LOW_SPACE_REMEDY, lowSpaceText } from '../../base/disk-reserve.ts';
+import { DISK_FULL_KEY, LOW_SPACE_REMEDY, lowSpaceText, RESERVE_SETTING } from '../../base/disk-reserve.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { findLowSpace } from '../../clients/kafka/admin/low-space.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
@@ -21,15 +21,31 @@ export async function checkLogDirectories(admin: Admin, brokerIds: readonly numb
   );
 }
 
-/** Only warns, because a cluster with one full disk may work, and a volume may report a wrong size. */
+async function areAllFull(admin: Admin, brokerIds: readonly number[]): Promise<boolean> {
+  const resources = brokerIds.map(
+    (id) => ({ type: 'BROKER', name: String(id), keys: [DISK_FULL_KEY] }) as const,
+  );
+  const configs = await admin.describeConfigs(resources).settled();
+  return [...configs.values()].every(
+    (config) =>
+      !(config instanceof KafkaError) &&
+      config.entries.some(({ name, value }) => name === DISK_FULL_KEY && value === 'true'),
+  );
+}
+
+/** Low space is a problem only if every broker says that it refuses producers. A cluster with one full disk may work. */
 export async function checkDiskSpace(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const found = await Promise.all(brokerIds.map((id) => findLowSpace(admin, id)));
+  const isFull = found.some((directories) => directories.length > 0) && (await areAllFull(admin, brokerIds));
   return found.flatMap((directories, index) =>
     directories.map((directory) => ({
       check: 'brokers',
-      verdict: 'warning',
+      verdict: isFull ? 'problem' : 'warning',
       message: `broker ${brokerIds[index]}: ${lowSpaceText(directory)}`,
-      remedy: LOW_SPACE_REMEDY,
+      remedy:
+        directory.reserveBytes >= directory.totalBytes
+          ? `lower ${RESERVE_SETTING}, which reserves the whole volume`
+          : LOW_SPACE_REMEDY,
     })),
   );
 }

@@ -126,13 +126,42 @@ it("a full disk acknowledges the retry of a stored batch, and keeps a new produc
     assert.deepEqual([await send(2n, 1), await send(2n, 0), await send(2n, 1)], [OVERTAKING, NONE, NONE]);
   }));
 
+it('the doctor only warns while another broker has room', () =>
+  run(2, async ({ admin, leave }) => {
+    await leave(RESERVE_BYTES - 1000, [1]);
+    assert.deepEqual(
+      (await checkDiskSpace(admin, [1, 2])).map(({ verdict }) => verdict),
+      ['warning'],
+    );
+  }));
+
+it("the doctor only warns about a broker that writes to root's blocks", () =>
+  run(1, async ({ cluster, admin, produce }) => {
+    cluster.host(1).env.disk.volume = () => ({
+      totalBytes: 2 ** 40,
+      usableBytes: 0,
+      privilegedBytes: 2 ** 30,
+    });
+    await cluster.sim.advance(6000);
+    assert.equal((await produce()).errorCode, ErrorCode.NONE);
+    assert.equal((await checkDiskSpace(admin, [1]))[0]?.verdict, 'warning');
+  }));
+
+it('the doctor names the setting if the reserve is larger than the volume', () =>
+  run(1, async ({ admin, leave }) => {
+    await leave(RESERVE_BYTES / 2);
+    const [finding] = await checkDiskSpace(admin, [1]);
+    assert.equal(finding?.verdict, 'problem');
+    assert.ok(finding.remedy?.includes(SETTING));
+  }));
+
 it('the doctor and the console report low space, and the reserve can be turned off at run time', () =>
   run(1, async ({ cluster, admin, leave, produce }) => {
     await produce();
     assert.deepEqual(await checkDiskSpace(admin, [1]), []);
     await leave(RESERVE_BYTES - 1000);
     const [finding] = await checkDiskSpace(admin, [1]);
-    assert.equal(finding?.verdict, 'warning');
+    assert.equal(finding?.verdict, 'problem');
     assert.match(
       finding.message,
       /^broker 1: log directory \/kafka has .* below 97.7 KiB; largest topics: traces/,

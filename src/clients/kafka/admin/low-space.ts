@@ -15,7 +15,7 @@ export async function findLowSpace(
   admin: Admin,
   brokerId: number,
   options: Options = {},
-): Promise<LowSpace[]> {
+): Promise<(LowSpace & { readonly totalBytes: number })[]> {
   const resource = { type: 'BROKER', name: String(brokerId), keys: [RESERVE_SETTING] } as const;
   const [configs, described] = await Promise.all([
     admin.describeConfigs([resource], options).settled(),
@@ -32,6 +32,7 @@ export async function findLowSpace(
       return [];
     return {
       path,
+      totalBytes,
       freeBytes,
       reserveBytes: reserveBytesOf(totalBytes, setting),
       topics: largestTopics(replicas),

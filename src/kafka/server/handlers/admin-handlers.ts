@@ -1,3 +1,4 @@
+import { DISK_FULL_KEY } from '../../../base/disk-reserve.ts';
 import { saslHandshakeHandler } from '../../api/17-sasl-handshake.ts';
 import { describeAclsHandler } from '../../api/29-describe-acls.ts';
 import { createAclsHandler } from '../../api/30-create-acls.ts';
@@ -21,7 +22,7 @@ import { describeTopicPartitionsHandler } from '../../api/75-describe-topic-part
 import type { Handler } from '../../api/common/handler.ts';
 import { ConfigAdmin } from '../../api/configs/config-admin.ts';
 import { ConfigAlterations } from '../../api/configs/config-alterations.ts';
-import type { ConfigRules } from '../../api/configs/config-rules.ts';
+import type { ConfigEntry, ConfigRules } from '../../api/configs/config-rules.ts';
 import { ClientQuotaAdmin } from '../../api/quotas/client-quota-admin.ts';
 import { ScramAdmin } from '../../api/scram/scram-admin.ts';
 import {
@@ -31,6 +32,7 @@ import {
   replaceTopicConfigs,
 } from '../../config/alter-configs.ts';
 import {
+  ConfigSource,
   describeBroker,
   describeBrokerDefaults,
   describeGroup,
@@ -85,7 +87,13 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
     brokerId: identity.brokerId,
     metadata,
     configs: stores.configs,
-    rules,
+    rules: {
+      ...rules,
+      describeBroker: (options) => [
+        ...rules.describeBroker(options),
+        ...(options.keys?.includes(DISK_FULL_KEY) ? [diskFullEntry(deps)] : []),
+      ],
+    },
     loggers: deps.loggers,
     groupWritten: (groupId, overrides) => groupConfigs.set(groupId, overrides),
     log: env.log,
@@ -96,6 +104,19 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
     incrementalAlterConfigsHandler({ configAdmin, configsApplied }),
     ...(rules.hasGroups() ? [listConfigResourcesHandler({ metadata, configuredGroups })] : []),
   ];
+}
+
+function diskFullEntry({ logs }: HandlerDependencies): ConfigEntry {
+  const isFull = logs.liveLogDirs.every((logDir) => logs.space.of(logDir).isFull);
+  return {
+    name: DISK_FULL_KEY,
+    value: String(isFull),
+    readOnly: true,
+    configSource: ConfigSource.default,
+    isSensitive: false,
+    synonyms: [],
+    documentation: null,
+  };
 }
 
 function userHandlers({
