@@ -3,6 +3,10 @@ import { sizeText } from './size.ts';
 const MIB = 1024 * 1024;
 /** A smaller volume has no room for a useful reserve, and its size is more likely to be a placeholder. */
 const MIN_VOLUME_BYTES = 12 * MIB;
+/** What ZooKeeper and the checkpoints need for a restart. */
+const RESTART_BYTES = 2 * MIB;
+/** Closing or recovering a log can add a block to its two indexes, its producer snapshot and its leader epoch file. */
+const RESTART_BYTES_PER_LOG = 4 * 4096;
 const LISTED_TOPICS = 3;
 
 /** A volume is nearly full below this multiple of its reserve. Disks that fill together differ by less. */
@@ -23,18 +27,20 @@ export const DISK_FULL_KEY = 'streamkeeper.disk.full';
 export const NO_SPACE_REMEDY =
   'Free at least 8 MiB on the volume (removing segment files or transaction logs loses records)';
 
-/** The free space that producers may not use. `setting` is the value of {@link RESERVE_SETTING}. */
-export function reserveBytesOf(totalBytes: number, setting: number | undefined): number {
+/**
+ * The free space that producers may not use. `setting` is the value of {@link RESERVE_SETTING}, and `logCount`
+ * the number of logs with records.
+ */
+export function reserveBytesOf(totalBytes: number, setting: number | undefined, logCount = 0): number {
   if (setting !== undefined) return setting;
-  return totalBytes < MIN_VOLUME_BYTES ? 0 : Math.min(64 * MIB, Math.max(4 * MIB, totalBytes / 8));
+  if (totalBytes < MIN_VOLUME_BYTES) return 0;
+  const restartBytes = RESTART_BYTES + logCount * RESTART_BYTES_PER_LOG;
+  return Math.max(4 * MIB, Math.min(64 * MIB, totalBytes / 8), restartBytes);
 }
 
 /** The free space below which users are warned. A percentage alone would include large volumes with gigabytes left. */
-export function lowSpaceBytesOf(totalBytes: number, setting: number | undefined): number {
-  return Math.max(
-    NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, setting),
-    Math.min(totalBytes / 5, 512 * MIB),
-  );
+export function lowSpaceBytesOf(totalBytes: number, reserveBytes: number): number {
+  return Math.max(NEARLY_FULL_FACTOR * reserveBytes, Math.min(totalBytes / 5, 512 * MIB));
 }
 
 export interface TopicSize {

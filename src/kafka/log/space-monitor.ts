@@ -44,7 +44,11 @@ export class SpaceMonitor {
   }
 
   measure(): void {
-    for (const logDir of this.ports.liveLogDirs()) void this.of(logDir).measure();
+    for (const logDir of this.ports.liveLogDirs()) {
+      const space = this.of(logDir);
+      space.logCount = this.ports.logsIn(logDir).filter(({ sizeBytes }) => sizeBytes > 0).length;
+      void space.measure();
+    }
   }
 
   /** The logs must be loaded. */

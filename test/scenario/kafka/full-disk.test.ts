@@ -250,3 +250,20 @@ it('the doctor does not warn about a volume that always reports no free space', 
     await cluster.startBroker(1);
     assert.deepEqual(await checkDiskSpace(new Admin(cluster.sim.host('client').env, kafka), [1]), []);
   }));
+
+it('the default reserve grows with the partitions that have records, whose files a shutdown extends', () =>
+  new ClusterSimulation(1, {}).run(1, async (cluster) => {
+    const { admin, leave, produce } = await stage(cluster, {});
+    const padding = cluster.host(1).env.disk.open('/padding', 'create');
+    padding.write([Buffer.alloc(10_000_000)], 0);
+    await admin.createTopics([{ name: 'wide', partitions: 200 }]);
+    await leave(4_800_000);
+    assert.equal((await produce()).errorCode, ErrorCode.NONE);
+
+    const records = keyedBatch({ records: [['k', 'v']], timestamp: cluster.sim.epochMs });
+    const partitionData = Array.from({ length: 200 }, (_, index) => ({ index, records }));
+    const client = await cluster.connect(1);
+    await client.call(Produce, 9, { acks: 1, timeoutMs: 2000, topicData: [{ name: 'wide', partitionData }] });
+    await leave(4_800_000);
+    assert.equal((await produce()).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+  }));

@@ -28,13 +28,15 @@ export async function findLowSpace(
   const value = entries?.find(({ name }) => name === RESERVE_SETTING)?.value;
   const setting = value ? Number(value) : undefined;
   return directories.flatMap(({ path, totalBytes, usableBytes: freeBytes, replicas }) => {
-    if (!totalBytes || freeBytes === undefined || freeBytes >= lowSpaceBytesOf(totalBytes, setting))
-      return [];
+    if (!totalBytes || freeBytes === undefined) return [];
+    const logCount = replicas.filter(({ sizeBytes }) => sizeBytes > 0).length;
+    const reserveBytes = reserveBytesOf(totalBytes, setting, logCount);
+    if (freeBytes >= lowSpaceBytesOf(totalBytes, reserveBytes)) return [];
     return {
       path,
       totalBytes,
       freeBytes,
-      reserveBytes: reserveBytesOf(totalBytes, setting),
+      reserveBytes,
       topics: largestTopics(replicas),
     };
   });

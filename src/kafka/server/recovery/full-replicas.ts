@@ -187,7 +187,10 @@ export class FullReplicas {
 
   private hasRoom({ totalBytes, usableBytes }: Volume): boolean | undefined {
     if (totalBytes <= 0 || usableBytes <= 0) return undefined;
-    return usableBytes > NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, this.deps.setting());
+    const { logs, setting } = this.deps;
+    // Another broker is assumed to have as many logs as this one.
+    const logCount = Math.max(0, ...logs.liveLogDirs.map((logDir) => logs.space.of(logDir).logCount));
+    return usableBytes > NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, setting(), logCount);
   }
 
   private resign(candidates: readonly UnifiedLog[]): void {
