@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode } from '../disk.ts';
+import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode, Volume } from '../disk.ts';
 import type { Log } from '../log.ts';
 import { FileSystemError } from '../memory/file-system-error.ts';
 import { canonical, type FileTree } from '../memory/file-tree.ts';
@@ -239,6 +239,11 @@ export class SimDiskView implements Disk {
     this.disk.checkDevice(path);
     const totalBytes = this.disk.faults.capacityBytes;
     return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes()) };
+  }
+
+  /** A file system answers from memory, so this does not wait for the device. */
+  async volumeAsync(path: string): Promise<Volume> {
+    return this.volume(path);
   }
 
   private offThread<T>(verb: string, path: string, call: () => T, kind: DiskCall = 'write'): Promise<T> {
