@@ -132,7 +132,7 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
   {
     name: 'countsWhatIsWritten',
     edits: [
-      { file: PARTITION, from: 'flushed !== undefined || log.writes.isSettled', to: 'true' },
+      { file: PARTITION, from: 'if (flushed !== undefined) return flushed;', to: 'return flushed;' },
       { file: 'src/kafka/replica/partition/stored-end.ts', from: 'log.writes.end', to: 'log.logEnd' },
     ],
     tests: [losesRecords(/brokers that are killed/)],
