@@ -30,7 +30,7 @@ export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
         '主题分为多个分区，让多个 Broker 分担工作。键决定分区，所以 `ana` 的消息都在一起，并保持顺序。每个分区的偏移量各自计数。',
         '消费者读取消息，读取不会删除消息。消费组 `billing` 的两个消费者各分到一个分区。消费组会提交（即保存）下一个要读的偏移量：▲。',
         'Broker 可能发生故障，所以现在每个分区保存三份，称为副本。Leader 接收新消息，Follower 从它拉取。跟得上的副本是同步副本（ISR），可以接替 Leader。',
-        'ZooKeeper 不保存消息。它用称为 Znode 的小条目记录哪些 Broker 存活、谁是各分区的 Leader，以及谁是负责选出这些 Leader 的控制器。',
+        'ZooKeeper 不保存消息。它用称为 Znode 的小条目登记哪些 Broker 存活、谁是各分区的 Leader，以及谁是负责选出这些 Leader 的控制器。',
       ].join('\n'),
     ],
   }),
