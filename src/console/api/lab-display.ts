@@ -48,13 +48,15 @@ export function waitsOfProducer(
   { topic, acks }: Pick<SampleProducer, 'topic' | 'acks'>,
   { partitions, brokers }: LabPicture,
 ): LabWait[] {
-  const lacksLeader = (wait: LabWait): boolean =>
-    wait.cause === 'oldLeader'
-      ? brokers.some(({ id, isPaused }) => id === wait.broker && isPaused)
-      : wait.cause === 'noLeader' || wait.cause === 'leaderSession';
+  const isPausedOldLeader = (wait: LabWait): boolean =>
+    wait.cause === 'oldLeader' && brokers.some(({ id, isPaused }) => id === wait.broker && isPaused);
   return partitions
-    .filter((each) => each.topic === topic && (acks === 'all' || each.waits.some(lacksLeader)))
-    .flatMap(({ waits }) => waits);
+    .filter((each) => each.topic === topic)
+    .flatMap(({ waits }) => {
+      if (acks === 'all') return waits;
+      const lacksLeader = waits.some(({ cause }) => cause === 'noLeader' || cause === 'leaderSession');
+      return [...(lacksLeader ? withoutOldLeaders(waits) : []), ...waits.filter(isPausedOldLeader)];
+    });
 }
 
 /** The waits of a partition that apply to all of its clients. */

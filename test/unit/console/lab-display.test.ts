@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fitted, lagOf, voteText, withOnly, znodeTree } from '../../../src/console/api/lab-display.ts';
+import {
+  fitted,
+  lagOf,
+  voteText,
+  waitsOfProducer,
+  withOnly,
+  znodeTree,
+} from '../../../src/console/api/lab-display.ts';
 import type { LabGroup, LabPicture } from '../../../src/console/api/lab-picture.ts';
 
 const group: LabGroup = {
@@ -35,6 +42,19 @@ describe("the lab's picture", () => {
 
   it("keeps a group's state after one of its topics is deleted", () => {
     assert.equal(shown('deleted', [{ group: 'g', topic: 'deleted' }])?.state, 'stable');
+  });
+
+  it('blames neither the ISR nor an isolated old leader for the wait of a producer with acks=1', () => {
+    const causes = (cause: string, isPaused: boolean) => {
+      const partitions = [
+        { topic: 'a', waits: [{ cause }, { cause: 'noController' }, { cause: 'oldLeader', broker: 1 }] },
+      ];
+      const picture = { partitions, brokers: [{ id: 1, isPaused }] } as unknown as LabPicture;
+      return waitsOfProducer({ topic: 'a', acks: 1 }, picture).map((wait) => wait.cause);
+    };
+    assert.deepEqual(causes('minIsr', true), ['oldLeader']);
+    assert.deepEqual(causes('followers', false), []);
+    assert.deepEqual(causes('noLeader', false), ['noLeader', 'noController']);
   });
 
   it('writes a vote as epoch, zxid and id, and a zxid as epoch and counter', () => {
