@@ -34,7 +34,7 @@ function parsePairs(text: string): [string, string][] {
   const parts = text.split(new RegExp(`,${outside}`));
   while (parts.length > 1 && parts.at(-1) === '') parts.pop();
   return parts.map((part) => {
-    const pair = part.split(new RegExp(`\\s*=\\s*${outside}`));
+    const pair = part.split(new RegExp(`=${outside}`));
     const [key, value] = pair;
     if (pair.length !== 2 || key === undefined || value === undefined) {
       throw illegalArgument('requirement failed: Invalid entity config: write each setting as KEY=VALUE.');

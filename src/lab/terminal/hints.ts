@@ -73,21 +73,28 @@ function argumentAt(words: readonly string[], index: number, prefix = ''): Argum
   return { value, wordsWith: (other) => words.with(index, prefix + other) };
 }
 
-/** The value of `--name value` or `--name=value`. The command itself validates its options. */
+/** The values of `--name value`, `--name=value` and `--name= value`. The command itself validates its options. */
+function optionsIn(words: readonly string[], name: string): Argument[] {
+  return words.flatMap((word, index) => {
+    const [prefix, found] = /^--?([^=]+)=?/.exec(word) ?? [];
+    if (found !== name) return [];
+    return (prefix === word ? argumentAt(words, index + 1) : argumentAt(words, index, prefix)) ?? [];
+  });
+}
+
 export function optionIn(words: readonly string[], name: string): Argument | undefined {
-  for (const [index, word] of words.entries()) {
-    const [prefix, found, equals] = /^--?([^=]+)(=?)/.exec(word) ?? [];
-    if (found === name) return equals ? argumentAt(words, index, prefix) : argumentAt(words, index + 1);
-  }
-  return undefined;
+  return optionsIn(words, name)[0];
 }
 
 export function argumentHint(words: readonly string[], addresses: Addresses): TerminalHint | undefined {
   if (findCommand(words[0] ?? '') === zkServer && !words.includes('status'))
     return { code: 'serverCommand', subject: lineOf(words), suggestions: ['zkServer.sh status'] };
-  const partitions = Number(optionIn(words, 'partitions')?.value ?? 0);
-  const assigned = optionIn(words, 'replica-assignment')?.value.match(/[^,]+/g)?.length ?? 0;
-  if (partitions > MAX_PARTITIONS || assigned > MAX_PARTITIONS) return { code: 'tooManyPartitions' };
+  // The first occurrence of a name may be the value of another option.
+  const counts = [
+    ...optionsIn(words, 'partitions').map(({ value }) => Number(value)),
+    ...optionsIn(words, 'replica-assignment').map(({ value }) => value.match(/[^,]+/g)?.length ?? 0),
+  ];
+  if (counts.some((count) => count > MAX_PARTITIONS)) return { code: 'tooManyPartitions' };
   if (findCommand(words[0] ?? '') === zooKeeperShell)
     return addressHint(argumentAt(words, 1), 'zookeeper', addresses);
   return ADDRESS_OPTIONS.map(([name, role]) => addressHint(optionIn(words, name), role, addresses)).find(

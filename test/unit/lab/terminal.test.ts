@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ToolEnv } from '../../../src/cli/common/tool-env.ts';
+import { parseChanges } from '../../../src/cli/kafka/alter-configs.ts';
+import { kafkaConfigsOptions } from '../../../src/cli/options/kafka-configs.ts';
+import { parseToolArgs } from '../../../src/cli/tool/tool.ts';
 import { Addresses } from '../../../src/lab/terminal/addresses.ts';
 import { argumentHint, unknownCommandHint } from '../../../src/lab/terminal/hints.ts';
 import { Screen } from '../../../src/lab/terminal/screen.ts';
@@ -66,6 +70,8 @@ test('an address gets a hint unless it includes a running server of the right ki
     ['zookeeper-shell zk:2281 ls /', 'unknownAddress', 'zookeeper-shell localhost:2181 ls /'],
     ['x --broker-list localhost:9092', 'serverDown', 'x --broker-list localhost:9093'],
     ['x --partitions 101', 'tooManyPartitions'],
+    ['x --partitions= 101', 'tooManyPartitions'],
+    ['x --topic --partitions 1 --partitions 101', 'tooManyPartitions'],
     [`x --replica-assignment ${Array(101).fill('1:2')}`, 'tooManyPartitions'],
     [`x --replica-assignment ${Array(100).fill('1:2')}`],
     ['x --broker-list localhost:9092,PLAINTEXT://127.0.0.1:4002 --partitions 100'],
@@ -74,6 +80,19 @@ test('an address gets a hint unless it includes a running server of the right ki
     const hint = argumentHint(line.split(' '), addresses);
     assert.deepEqual([hint?.code, hint?.suggestions?.[0]], [code, suggestion], line);
   }
+});
+
+test('kafka-configs trims a setting, and rejects one with a full line of spaces without hanging', () => {
+  const added = (text: string) => [
+    ...parseChanges({} as ToolEnv, parseToolArgs(kafkaConfigsOptions, '', ['--add-config', text])).added,
+  ];
+  assert.deepEqual(added('a = 1, b = [ c = d,e ],f= '), [
+    ['a', '1'],
+    ['b', 'c = d,e'],
+    ['f', ''],
+  ]);
+  const spaces = ' '.repeat(8000);
+  assert.throws(() => added(`a${spaces}=${spaces}]`), /KEY=VALUE/);
 });
 
 test('a tab keeps only the shown part of large records in memory', async () => {
