@@ -242,6 +242,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   ],
   'lab/terminal': [
     'lab/cluster',
+    'kafka/coordinator/client-pattern.ts',
     'cli/commands',
     'cli/common',
     'cli/tool',

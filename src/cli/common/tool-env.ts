@@ -1,7 +1,7 @@
 import type { ConfigSources } from '../../env/config-sources.ts';
-import type { Env } from '../../env/env.ts';
 import { onStopSignal } from '../../env/node/hangup.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
+import type { PatternEnv } from '../../env/patterns.ts';
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 
@@ -24,7 +24,7 @@ export interface Streams {
 }
 
 /** The environment of a command. The lab's terminal sets every field. An absent one is that of this process. */
-export interface ToolEnv extends Env {
+export interface ToolEnv extends PatternEnv {
   readonly streams?: Streams;
   readonly variables?: Readonly<Record<string, string>>;
   readonly configSources?: ConfigSources;

@@ -58,7 +58,7 @@ async function consume(
   const client = `Consumer clientId=${properties.get('client.id')}, groupId=${properties.get('group.id')}`;
   const consumer = new Consumer(withNetworkWarnings(env, client), settings);
   try {
-    begin(consumer, options, start);
+    begin(env, consumer, options, start);
     await printRecords<ConsumerRecord>({
       env,
       poll: () => consumer.poll({ signal, ...(timeoutMs === undefined ? {} : { timeoutMs }) }),
@@ -85,11 +85,13 @@ export function skipsUnprintable(env: ToolEnv, options: ConsoleConsumerOptions, 
 }
 
 /** Subscribes to the topics or assigns the partition. */
-function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start): void {
+function begin(env: ToolEnv, consumer: Consumer, options: ConsoleConsumerOptions, start: Start): void {
   const topic = options.text('topic');
   const partition = options.number('partition');
   if (topic === undefined) {
-    consumer.subscribe(javaPattern(options.text('include') ?? options.required('whitelist')));
+    consumer.subscribe(
+      javaPattern(options.text('include') ?? options.required('whitelist'), env.compileRegExp),
+    );
   } else if (partition === undefined) {
     consumer.subscribe(topic);
   } else {

@@ -68,7 +68,7 @@ function createReader(env: ToolEnv, options: ConsoleProducerOptions): LineMessag
   if (!LINE_READERS.includes(className)) throw new JavaError('java.lang.ClassNotFoundException', className);
   const properties = loadProperties(env, options.text('reader-config'));
   for (const [key, value] of keyValueArgs(options.all('property'))) properties.set(key, value);
-  return new LineMessageReader(properties);
+  return new LineMessageReader(properties, env.compileRegExp);
 }
 
 /** Sends lines until the input ends. Resolves to the exit code. */

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../base/error-message.ts';
+import type { CompileRegExp } from '../../env/patterns.ts';
 import { JavaError } from '../java/java-error.ts';
 import { javaSplit } from '../java/java-split.ts';
 
@@ -38,7 +39,7 @@ export class LineMessageReader {
   private lineNumber = 0;
 
   /** Throws {@link JavaError} (`KafkaException`) for ambiguous separators. */
-  constructor(properties: ReadonlyMap<string, string>) {
+  constructor(properties: ReadonlyMap<string, string>, compile: CompileRegExp = RegExp) {
     const flag = (name: string) => properties.get(name)?.trim().toLowerCase() === 'true';
     for (const name of SEPARATOR_NAMES)
       this.separators[name] = properties.get(name) ?? DEFAULT_SEPARATORS[name];
@@ -46,7 +47,7 @@ export class LineMessageReader {
     this.parsesHeaders = flag('parse.headers');
     this.ignoresErrors = flag('ignore.error');
     this.nullMarker = properties.get('null.marker');
-    this.headersSeparator = pattern(this.separators['headers.separator']);
+    this.headersSeparator = pattern(this.separators['headers.separator'], compile);
     this.checkSeparators();
   }
 
@@ -116,9 +117,9 @@ function kafkaException(message: string): JavaError {
 }
 
 /** The header separator is a regular expression. */
-function pattern(text: string): RegExp {
+function pattern(text: string, compile: CompileRegExp): RegExp {
   try {
-    return new RegExp(text, 'g');
+    return compile(text, 'g');
   } catch (error) {
     const reason = errorMessage(error);
     throw new JavaError('java.util.regex.PatternSyntaxException', `${reason} near index 0\n${text}`);

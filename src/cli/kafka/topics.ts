@@ -32,10 +32,10 @@ export async function runTopics(
     async (admin) => {
       try {
         if (options.has('create')) await createTopic(streams, admin, options);
-        else if (options.has('alter')) await alterTopics(streams, admin, options);
-        else if (options.has('list')) streams.out((await selectedTopics(admin, options)).join('\n'));
-        else if (options.has('describe')) await describe(streams, admin, options);
-        else await deleteTopics(streams, admin, options);
+        else if (options.has('alter')) await alterTopics(env, admin, options);
+        else if (options.has('list')) streams.out((await selectedTopics(env, admin, options)).join('\n'));
+        else if (options.has('describe')) await describe(env, admin, options);
+        else await deleteTopics(env, admin, options);
         return 0;
       } catch (error) {
         const known = asJavaError(error);
@@ -51,11 +51,11 @@ export async function runTopics(
 }
 
 /** Returns the sorted names that match `--topic`, or all names without that option. */
-async function selectedTopics(admin: Admin, options: TopicsOptions): Promise<string[]> {
+async function selectedTopics(env: ToolEnv, admin: Admin, options: TopicsOptions): Promise<string[]> {
   const pattern = options.text('topic');
   const excludeInternal = options.has('exclude-internal');
   const all = await firstCall('listTopics', () => admin.listTopics({ includeInternal: !excludeInternal }));
-  const matches = pattern === undefined ? undefined : topicPattern(pattern);
+  const matches = pattern === undefined ? undefined : topicPattern(pattern, env.compileRegExp);
   return [...all.keys()]
     .filter((name) => matches?.test(name) ?? true)
     .filter((name) => !(excludeInternal && isInternalTopic(name)))
@@ -63,8 +63,8 @@ async function selectedTopics(admin: Admin, options: TopicsOptions): Promise<str
 }
 
 /** Returns the selected topics. Throws if there are none, unless `--if-exists` is given. */
-async function existingTopics(admin: Admin, options: TopicsOptions): Promise<string[]> {
-  const topics = await selectedTopics(admin, options);
+async function existingTopics(env: ToolEnv, admin: Admin, options: TopicsOptions): Promise<string[]> {
+  const topics = await selectedTopics(env, admin, options);
   const wanted = options.text('topic') ?? '';
   if (topics.length === 0 && wanted !== '' && !options.has('if-exists')) {
     // Apache's message prints the name as a Java Optional.
@@ -150,11 +150,12 @@ async function createTopic(streams: Streams, admin: Admin, options: TopicsOption
   }
 }
 
-async function alterTopics(streams: Streams, admin: Admin, options: TopicsOptions): Promise<void> {
+async function alterTopics(env: ToolEnv, admin: Admin, options: TopicsOptions): Promise<void> {
+  const streams = streamsOf(env);
   const assignment = options.text('replica-assignment') ?? '';
   const replicas = assignment === '' ? undefined : parseReplicaAssignment(assignment);
   const configs = parseTopicConfigs(streams, options.all('config'));
-  const topics = await existingTopics(admin, options);
+  const topics = await existingTopics(env, admin, options);
   if (topics.length === 0) return;
   if (options.has('zookeeper'))
     await alterConfigs(streams, admin, topics, { configs, removed: options.all('delete-config') });
@@ -188,10 +189,11 @@ async function alterConfigs(
   for (const topic of topics) streams.out(`Updated config for topic ${topic}.`);
 }
 
-async function describe(streams: Streams, admin: Admin, options: TopicsOptions): Promise<void> {
+async function describe(env: ToolEnv, admin: Admin, options: TopicsOptions): Promise<void> {
+  const streams = streamsOf(env);
   const topicId = options.text('topic-id');
   if (topicId === undefined || topicId === 'AAAAAAAAAAAAAAAAAAAAAA') {
-    const topics = await existingTopics(admin, options);
+    const topics = await existingTopics(env, admin, options);
     await describeTopics(streams, admin, options, topics);
     return;
   }
@@ -205,8 +207,9 @@ async function describe(streams: Streams, admin: Admin, options: TopicsOptions):
   await describeTopics(streams, admin, options, { topicIds: isThere ? [topicId] : [] });
 }
 
-async function deleteTopics(streams: Streams, admin: Admin, options: TopicsOptions): Promise<void> {
-  const topics = await existingTopics(admin, options);
+async function deleteTopics(env: ToolEnv, admin: Admin, options: TopicsOptions): Promise<void> {
+  const streams = streamsOf(env);
+  const topics = await existingTopics(env, admin, options);
   await admin.deleteTopics(topics, { retryOnQuotaViolation: false });
   if (!options.has('zookeeper')) return;
   for (const topic of topics) {

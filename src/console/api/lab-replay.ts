@@ -6,6 +6,8 @@ export const RUN_LIMITS = {
   actions: 10_000,
   inputBytes: 2_000_000,
   minutes: 60,
+  /** Of the whole cluster, including deleted ones. Only for links. */
+  partitions: 1000,
 } as const;
 
 /** Why a run has no link, or why a link is not replayed. */
@@ -20,7 +22,7 @@ export type RunRefusal =
 export type ReplayOutcome = 'replayed' | 'diverged' | 'stopped';
 
 export interface ReplayNotice {
-  readonly code: RunRefusal | ReplayOutcome;
+  readonly code: RunRefusal | ReplayOutcome | 'overBudget';
   /** The lesson of a refused link. */
   readonly lesson?: LessonId | undefined;
 }

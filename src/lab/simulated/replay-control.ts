@@ -11,6 +11,7 @@ import type { ClusterEvent } from '../../events/event.ts';
 import { decodeRun, encodeLink } from './recording/link.ts';
 import { exceededLimit, type Recording } from './recording/recording.ts';
 import { Replayer } from './replayer.ts';
+import type { Run } from './run.ts';
 import type { Runs } from './runs.ts';
 
 /** Makes and opens links, and returns to earlier moments. */
@@ -34,6 +35,7 @@ export class ReplayControl implements LabReplay {
 
   async link(): Promise<RunLink | RunRefusal> {
     const recording = await this.runs.whenReady((run) => run.recording());
+    if (this.runs.current.budget.isExceeded) return 'tooManyPartitions';
     return recording === undefined ? 'tooLarge' : encodeLink(recording, this.build);
   }
 
@@ -42,7 +44,7 @@ export class ReplayControl implements LabReplay {
     if (link.run !== undefined) {
       const decoded = decodeRun(link.run, this.build);
       if (typeof decoded === 'string') this.notice = { code: decoded, lesson };
-      else await this.replay(decoded);
+      else await this.replay(decoded, true);
     } else if (lesson !== undefined) {
       this.begin(undefined);
       await this.runs.restart(lesson);
@@ -68,7 +70,7 @@ export class ReplayControl implements LabReplay {
     const recording = await this.runs.whenReady((run) => run.recording(this.eventOf(key)));
     const checked = recording === undefined ? 'tooLarge' : (exceededLimit(recording) ?? recording);
     if (typeof checked === 'string') this.notice = { code: checked };
-    else await this.replay(checked);
+    else await this.replay(checked, this.runs.current.onOverBudget !== undefined);
   }
 
   stop(): void {
@@ -90,13 +92,28 @@ export class ReplayControl implements LabReplay {
     this.opened++;
   }
 
-  private async replay(recording: Recording): Promise<void> {
+  /** Pausing would not be enough: the servers would open the partitions as soon as time passes. */
+  private discard(run: Run, opened: number): void {
+    run.lab.cluster.nodes.killAll();
+    // Another link is already replacing the run.
+    if (opened !== this.opened) return;
+    this.begin(undefined);
+    this.notice = { code: 'overBudget', lesson: run.deps.start.lesson ?? undefined };
+    void this.runs.restart(null);
+  }
+
+  private async replay(recording: Recording, isFromLink: boolean): Promise<void> {
     const replayer = new Replayer(recording);
     this.begin(replayer);
+    const { opened } = this;
     // Also if the cluster fails to start, since the recorded one did start.
     let code: ReplayNotice['code'] = 'diverged';
     try {
-      code = await this.runs.restartAs(recording, (run) => replayer.play(run));
+      code = await this.runs.restartAs(recording, (run) => {
+        // This outlasts the replay, because a link can end while its requests are still in flight.
+        if (isFromLink) run.onOverBudget = () => this.discard(run, opened);
+        return replayer.play(run);
+      });
     } finally {
       if (this.replayer === replayer) {
         this.replayer = undefined;

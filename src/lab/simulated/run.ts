@@ -10,6 +10,7 @@ import { SimRandom } from '../../env/sim/sim-random.ts';
 import type { ClusterEvent } from '../../events/event.ts';
 import { Lab } from '../cluster/lab.ts';
 import { withShortSampleLogs } from '../cluster/layout.ts';
+import { PartitionBudget } from '../cluster/partition-budget.ts';
 import { type LabHandlers, labConsoleOptions, labHandlers, type TerminalHandlers } from '../lab-console.ts';
 import { Playback } from './playback.ts';
 import { RecordedCalls } from './recorded-calls.ts';
@@ -47,6 +48,9 @@ export class Run {
   readonly playback: Playback;
   readonly calls: RecordedCalls;
   readonly history = new MessageHistory();
+  readonly budget = new PartitionBudget();
+  /** Set if the run came from a link. Any other run may exceed the budget. */
+  onOverBudget: (() => void) | undefined;
   /** Earlier messages are not stored. */
   historyFromMs = Number.POSITIVE_INFINITY;
   private readonly network: SimulatedNetwork;
@@ -102,6 +106,11 @@ export class Run {
     const { pictures, closed } = lab.cluster;
     const timer = lab.machines.time.machine('client').timers.every(PICTURE_EVERY_MS, () => pictures.take());
     closed.addEventListener('abort', () => timer.cancel());
+    this.clock.beforeTurn = () => {
+      if (closed.aborted || this.budget.isExceeded) return;
+      this.budget.update(pictures.newestTree());
+      if (this.budget.isExceeded) this.onOverBudget?.();
+    };
     const { tabs } = await this.deps.terminal['lab.terminal']({ tab: 1 }, signal);
     this.firstTabs = tabs.map(({ id }) => id);
   }

@@ -18,6 +18,8 @@ export type NextTurn = (action: () => void) => void;
  * also runs while the clock is paused, so a paused cluster responds to the console.
  */
 export class SimulatedClock implements Clock, Timers {
+  /** Called before each timer, also during a skip. */
+  beforeTurn: (() => void) | undefined;
   private readonly queue = new EventQueue();
   /** The callers of `whenSettled`, earliest first. */
   private readonly waiting: { readonly atMs: number; run(): void }[] = [];
@@ -102,6 +104,7 @@ export class SimulatedClock implements Clock, Timers {
 
   private readonly turn = (): void => {
     this.isTurnDue = false;
+    this.beforeTurn?.();
     const event = this.queue.peek();
     const limitMs = Math.max(this.waiting[0]?.atMs ?? this.limitMs, this.elapsedMs);
     if (event === undefined || event.atMs > limitMs) {

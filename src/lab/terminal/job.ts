@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { describeFailure } from '../../cli/common/failure.ts';
 import type { Streams, ToolEnv } from '../../cli/common/tool-env.ts';
 import { exitFor } from '../../cli/tool/tool.ts';
@@ -7,6 +8,7 @@ import { type Tls, TlsError } from '../../env/tls.ts';
 import type { ClientProcess } from '../cluster/sample-clients.ts';
 import type { Addresses } from './addresses.ts';
 import type { Command } from './commands.ts';
+import { Re2RegExp } from './re2-regexp.ts';
 import type { Screen } from './screen.ts';
 
 const SIGINT_EXIT_CODE = 130;
@@ -150,8 +152,21 @@ export class Job {
       net: this.deps.addresses.restrict(net, explain),
       streams: this.createStreams(),
       variables: {},
+      compileRegExp: (source, flags) => this.compileRegExp(source, flags),
       configSources: { readFile: (path) => disk.readFile(path), variable: () => undefined },
     };
+  }
+
+  private compileRegExp(source: string, flags: string): RegExp {
+    try {
+      return new Re2RegExp(source, flags);
+    } catch (error) {
+      // Most commands only say that the pattern is invalid, though it may be valid outside the lab.
+      this.screen?.error(
+        `The lab needs a short RE2 pattern, without lookaround or backreferences: ${errorMessage(error)}`,
+      );
+      throw error;
+    }
   }
 
   private createStreams(): Streams {

@@ -170,3 +170,81 @@ describe('a changed link', () => {
     assert.equal((await lab.call('lab.state', {})).lesson, 'election');
   });
 });
+
+describe('the partition budget', () => {
+  type Call = readonly [name: string, body: object];
+  let lab: Lab;
+  let recording: Recording;
+  before(async () => {
+    lab = await openSimulatedLab();
+    recording = decodeRun((await linkOf(lab)).run ?? '', 'test') as Recording;
+  });
+
+  const znode = (count: number) => {
+    const partitions = { ...Array(count).fill([9]) };
+    return { tab: 1, text: `zkCli.sh create /brokers/topics/z '${JSON.stringify({ partitions })}'` };
+  };
+  const topics = () => lab.lab.cluster.pictures.take().topics;
+  const open = (calls: Call[], durationMs: number) => {
+    const { atMs } = recording.end;
+    const actions = calls.map(([name, body]) => ({
+      atMs,
+      checksum: 0,
+      input: { kind: 'call', path: `api/${name}`, body: JSON.stringify(body) },
+    }));
+    return lab.replay.open({
+      run: runOf({ ...recording, actions, end: { atMs: atMs + durationMs, checksum: 0 } }),
+    });
+  };
+  const assertReset = async () => {
+    await lab.call('lab.state', {});
+    assert.deepEqual([noticeOf(lab), topics()], ['overBudget', ['clicks', 'orders']]);
+  };
+
+  it('counts znodes and clones, also during a skip', async () => {
+    const clones = ['a', 'b', 'c', 'd'].map(
+      (name): Call => ['cloneTopic', { source: 'orders', name, withRecords: false }],
+    );
+    await open(
+      [['lab.enter', znode(RUN_LIMITS.partitions - 10)], ...clones, ['lab.skip', { ms: 2000 }]],
+      2000,
+    );
+    await assertReset();
+  });
+
+  it('counts the requests that are in flight at the end of a link', async () => {
+    await open([['lab.enter', znode(RUN_LIMITS.partitions)]], 0);
+    assert.equal(noticeOf(lab), 'diverged');
+    await lab.advance(1000);
+    await assertReset();
+  });
+
+  it('lets a live run exceed it and continue from its past, but not be shared', async () => {
+    await lab.call('lab.reset', {});
+    await lab.call('lab.enter', znode(RUN_LIMITS.partitions));
+    await lab.advance(1000);
+    assert.equal(await lab.replay.link(), 'tooManyPartitions');
+    await lab.replay.continueFrom();
+    assert.deepEqual([noticeOf(lab), topics()], ['replayed', ['clicks', 'orders', 'z']]);
+  });
+
+  it('refuses a link that asks for many topics before it is replayed', async () => {
+    await open(
+      Array.from({ length: 9000 }, (_, n) => ['createTopic', { name: `t${n}`, partitions: 100 }]),
+      20_000,
+    );
+    assert.equal(noticeOf(lab), 'tooManyPartitions');
+  });
+
+  it('allows a link that stays within it', async () => {
+    // The sample topics have four partitions, and up to three internal topics have one each.
+    await open(
+      [
+        ['lab.enter', znode(RUN_LIMITS.partitions - 7)],
+        ['lab.skip', { ms: 1000 }],
+      ],
+      100,
+    );
+    assert.deepEqual([noticeOf(lab), topics()], ['diverged', ['clicks', 'orders', 'z']]);
+  });
+});

@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, mock, test } from 'node:test';
+import { javaSplit } from '../../../src/cli/java/java-split.ts';
 import { MAX_LINES, MAX_TABS, type TerminalLine } from '../../../src/console/api/lab-terminal.ts';
+import { Re2RegExp } from '../../../src/lab/terminal/re2-regexp.ts';
 import { openSimulatedLab } from '../../support/simulated-lab.ts';
 
 const TOPICS = 'kafka-topics.sh --zookeeper localhost:2181';
@@ -90,6 +92,33 @@ function untilOwners(topic: string, group: string, count: number): Promise<void>
     return new Set(found?.offsets.flatMap(({ owner }) => owner ?? [])).size === count;
   });
 }
+
+test('patterns match without backtracking, and one that RE2 refuses is explained', async () => {
+  const tab = await openTab();
+  const topic = 'a'.repeat(60);
+  await tab.run(`${TOPICS} --create --topic ${topic} --partitions 1 --replication-factor 1`);
+  assert.equal(await tab.run(`${TOPICS} --list --topic '(.*)*x,ord.rs'`), 'orders');
+  await tab.run(
+    `${PRODUCER} --topic ${topic} --property parse.headers=true --property headers.delimiter=@ --property 'headers.separator=(.*)*x|;'`,
+  );
+  await tab.run(`h:${topic};i:2@value`);
+  await tab.stop('Ctrl-D');
+  const old = 'kafka-console-consumer.sh --zookeeper localhost:2181';
+  for (const command of [`${CONSUMER} --include`, `${CONSUMER} --whitelist`, `${old} --whitelist`]) {
+    const options = '--from-beginning --max-messages 1 --property print.headers=true';
+    assert.match(await tab.run(`${command} '(.*)*x|a{60}' ${options}`), /h:a{60},i:2\tvalue/);
+  }
+  for (const pattern of ['(?!a).*', '(.?){900}'])
+    assert.match(await tab.run(`${TOPICS} --list --topic '${pattern}'`), /needs a short RE2 pattern/);
+  await tab.run(`${TOPICS} --delete --topic ${topic}`);
+});
+
+test('RE2 splits a line as RegExp does, and refuses a quadratic search', () => {
+  for (const source of [',', '', ',*', '^a', '\\s*，\\s*', '$'])
+    for (const line of ['', 'aa,b,,c,', ',a ， b'])
+      assert.deepEqual(javaSplit(line, new Re2RegExp(source, 'g')), javaSplit(line, new RegExp(source, 'g')));
+  assert.throws(() => javaSplit('a'.repeat(16_000), new Re2RegExp('a*b{900}|a', 'g')), /shorten the line/);
+});
 
 test('a command prints its usage, warnings and errors in its tab', async () => {
   const tab = await openTab();

@@ -1,4 +1,4 @@
-import type { Env } from '../../../env/env.ts';
+import type { PatternEnv } from '../../../env/patterns.ts';
 import type { ZooKeeperClient } from '../../zookeeper/core/zookeeper-client.ts';
 import { ZooKeeperError } from '../../zookeeper/core/zookeeper-error.ts';
 import type { BrokerPool } from '../cluster/broker-pool.ts';
@@ -33,7 +33,7 @@ export function assignRange(
 }
 
 interface MembershipContext {
-  readonly env: Env;
+  readonly env: PatternEnv;
   readonly pool: BrokerPool;
   readonly client: ZooKeeperClient;
   readonly settings: FetchSettings;
@@ -154,10 +154,11 @@ export class GroupMembership {
     await this.brokers.brokers(this.onChange);
     const topics = await this.brokers.topics(this.onChange);
     const shares = new Map<string, Share>();
-    for (const [topic, streamCount] of streamCounts(this.member.subscription, topics)) {
+    const { compileRegExp } = this.context.env;
+    for (const [topic, streamCount] of streamCounts(this.member.subscription, topics, compileRegExp)) {
       const partitions = await this.brokers.partitions(topic, this.onChange);
       const threads = [...members].flatMap(([id, subscription]) =>
-        threadNames(id, streamCounts(subscription, topics).get(topic) ?? 0),
+        threadNames(id, streamCounts(subscription, topics, compileRegExp).get(topic) ?? 0),
       );
       const own = threadNames(consumerId, streamCount);
       for (const [partition, thread] of assignRange(partitions, threads)) {

@@ -1,3 +1,4 @@
+import type { CompileRegExp } from '../../../env/patterns.ts';
 import { groupMetadataTopic, transactionStateTopic } from '../../../wire/kafka/topic-name.ts';
 import { invalidArgument, KafkaError } from '../common/kafka-error.ts';
 import type { Subscription } from './znodes.ts';
@@ -12,9 +13,10 @@ const INTERNAL_TOPICS: ReadonlySet<string> = new Set([groupMetadataTopic, transa
 export function streamCounts(
   subscription: Subscription,
   topics: readonly string[],
+  compile?: CompileRegExp,
 ): ReadonlyMap<string, number> {
   if (subscription.pattern === 'static') return subscription.streams;
-  const matches = topicFilter(subscription.expression);
+  const matches = topicFilter(subscription.expression, compile);
   const wanted = subscription.pattern === 'white_list';
   return new Map(
     topics
@@ -24,14 +26,14 @@ export function streamCounts(
 }
 
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT for an invalid pattern. */
-export function topicFilter(expression: string): (topic: string) => boolean {
+export function topicFilter(expression: string, compile: CompileRegExp = RegExp): (topic: string) => boolean {
   const text = expression
     .trim()
     .replaceAll(',', '|')
     .replaceAll(' ', '')
     .replaceAll(/^["']+|["']+$/g, '');
   try {
-    const pattern = new RegExp(`^(?:${text})$`);
+    const pattern = compile(`^(?:${text})$`, '');
     return (topic) => pattern.test(topic);
   } catch {
     throw invalidArgument(`${expression} is not a valid topic pattern: write a regular expression`);

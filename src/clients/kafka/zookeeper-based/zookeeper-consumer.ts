@@ -4,6 +4,7 @@ import { pause } from '../../../base/pause.ts';
 import { toError } from '../../../base/realm.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
+import type { PatternEnv } from '../../../env/patterns.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { ZooKeeperClient } from '../../zookeeper/core/zookeeper-client.ts';
 import { endsSession, ZooKeeperError } from '../../zookeeper/core/zookeeper-error.ts';
@@ -95,7 +96,7 @@ const OPTIONS: OptionNames<ZooKeeperConsumerOptions> = {
 export class ZooKeeperConsumer implements AsyncDisposable {
   /** The id under which the member is registered. */
   readonly consumerId: string;
-  private readonly env: Env;
+  private readonly env: PatternEnv;
   /** Private, so that `util.inspect` does not show a password. */
   readonly #options: ZooKeeperConsumerOptions;
   private readonly pool: BrokerPool;
@@ -182,7 +183,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
       'include' in filter
         ? (['white_list', filter.include] as const)
         : (['black_list', filter.exclude] as const);
-    topicFilter(expression);
+    topicFilter(expression, this.env.compileRegExp);
     const streams = this.createStreams(expression, streamCount);
     await this.subscribe({ pattern, expression, streamCount }, streams, () => streams);
     return streams;

@@ -1,10 +1,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as v from 'valibot';
 import { RUN_LIMITS, type RunLink, type RunRefusal } from '../../../console/api/lab-replay.ts';
-import { MAX_PARTITIONS } from '../../../console/api/lab-terminal.ts';
 import { topicCalls } from '../../../console/api/topics.ts';
 import { OUTSIDE_RUN_PATHS } from './call-paths.ts';
-import { bodyOf, exceededLimit, type Input, type Recording, recordingSchema } from './recording.ts';
+import { bodyOf, exceededLimit, type Recording, recordingSchema } from './recording.ts';
 
 /** `run` is the build, a dot, and the recording as JSON, in gzip and Base64. */
 export function encodeLink(recording: Recording, build: string): RunLink | RunRefusal {
@@ -28,7 +27,7 @@ export function decodeRun(run: string, build: string): Recording | RunRefusal {
     return (error as { code?: unknown }).code === 'ERR_BUFFER_TOO_LARGE' ? 'tooLarge' : 'damaged';
   }
   if (!isWellFormed(recording)) return 'damaged';
-  if (recording.actions.some(({ input }) => partitionsOf(input) > MAX_PARTITIONS)) return 'tooManyPartitions';
+  if (requestedPartitions(recording) > RUN_LIMITS.partitions) return 'tooManyPartitions';
   return exceededLimit(recording) ?? recording;
 }
 
@@ -40,11 +39,15 @@ function isWellFormed({ actions, end }: Recording): boolean {
   );
 }
 
-/** Unlike the terminal, the console's own pages allow more partitions than a tab has memory for. */
-function partitionsOf(input: Input): number {
-  return (
-    bodyOf(input, 'api/createTopic', topicCalls.createTopic.takes)?.partitions ??
-    bodyOf(input, 'api/addPartitions', topicCalls.addPartitions.takes)?.total ??
-    0
-  );
+/** What the console's forms ask for. A broker would assign a whole request before `PartitionBudget` can count it. */
+function requestedPartitions({ actions }: Recording): number {
+  const byTopic = new Map<string, number>();
+  for (const { input } of actions) {
+    const created = bodyOf(input, 'api/createTopic', topicCalls.createTopic.takes);
+    const grown = bodyOf(input, 'api/addPartitions', topicCalls.addPartitions.takes);
+    const name = created?.name ?? grown?.name;
+    const count = created?.partitions ?? grown?.total ?? 1;
+    if (name !== undefined) byTopic.set(name, Math.max(count, byTopic.get(name) ?? 0));
+  }
+  return [...byTopic.values()].reduce((sum, count) => sum + count, 0);
 }

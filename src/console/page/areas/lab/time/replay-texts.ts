@@ -1,10 +1,10 @@
 import { RUN_LIMITS } from '../../../../api/lab-replay.ts';
-import { MAX_PARTITIONS } from '../../../../api/lab-terminal.ts';
 import { texts } from '../../../common/language.ts';
 
 const { minutes } = RUN_LIMITS;
 const actions = RUN_LIMITS.actions.toLocaleString('en');
 const characters = RUN_LIMITS.linkCharacters.toLocaleString('en');
+const partitions = RUN_LIMITS.partitions.toLocaleString('en');
 const megabytes = RUN_LIMITS.inputBytes / 1e6;
 
 export const t = texts({
@@ -56,7 +56,11 @@ export const t = texts({
     `本次运行过长，无法重放。上限为 ${minutes} 分钟模拟时间。重置后会开始新的运行。`,
   ],
   tooManyPartitions: [
-    `A link cannot replay a run with more than ${MAX_PARTITIONS} partitions in a topic.`,
-    `链接无法重放单个主题超过 ${MAX_PARTITIONS} 个分区的运行。`,
+    `A link cannot replay a run that creates more than ${partitions} partitions in total. A reset begins a new run.`,
+    `链接无法重放累计创建超过 ${partitions} 个分区的运行。重置后会开始新的运行。`,
+  ],
+  overBudget: [
+    `The link's run was stopped, because it created more than ${partitions} partitions in total. The lab was reset.`,
+    `链接中的运行累计创建了超过 ${partitions} 个分区，因此已停止。实验室已重置。`,
   ],
 });
