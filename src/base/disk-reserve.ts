@@ -5,8 +5,11 @@ const MIB = 1024 * 1024;
 const MIN_VOLUME_BYTES = 12 * MIB;
 /** What ZooKeeper and the checkpoints need for a restart. */
 const RESTART_BYTES = 2 * MIB;
-/** Closing or recovering a log can add a block to its two indexes, its producer snapshot and its leader epoch file. */
-const RESTART_BYTES_PER_LOG = 4 * 4096;
+/**
+ * Closing or recovering a log can add a block to its two indexes, its producer snapshot and its leader epoch file.
+ * Two more blocks keep the free space above the limit for offset commits after that.
+ */
+const RESTART_BYTES_PER_LOG = 6 * 4096;
 const LISTED_TOPICS = 3;
 
 /** A volume is nearly full below this multiple of its reserve. Disks that fill together differ by less. */
