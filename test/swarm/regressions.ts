@@ -334,4 +334,11 @@ export const regressions: readonly Regression[] = [
     steps: 1500,
     story: 'two partitions with oversized batches took turns, which was reported as starvation',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 104,
+    steps: 10_000,
+    story:
+      'two log directories were offline at consecutive starts, and the second then counted as an older copy',
+  },
 ];

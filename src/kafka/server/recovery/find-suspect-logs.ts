@@ -78,6 +78,7 @@ function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartit
   const hasAllLogDirs =
     logs.offlineLogDirs.length === 0 && current.length >= Math.max(loaded.length, stored?.logDirs ?? 0);
   const lost = new Set(stored?.lost);
+  const laterLosses = new Set(stored?.laterLosses);
   const inDoubt = new Set(stored?.inDoubt);
   return (partition) => {
     const key = topicPartitionKey(partition);
@@ -92,8 +93,10 @@ function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartit
     const shortened = directory.shortened.get(key);
     if (shortened === 'truncated') return shortened;
     if (!current.includes(directory)) {
-      if (lost.has(key)) return directory.brokerEpoch === stored?.epochBeforeLoss ? 'returned' : 'older';
-      return directory.brokerEpoch < 0 ? 'moved' : 'older';
+      const { brokerEpoch } = directory;
+      const isBack = brokerEpoch === stored?.epochBeforeLoss || laterLosses.has(`${key}@${brokerEpoch}`);
+      if (lost.has(key)) return isBack ? 'returned' : 'older';
+      return brokerEpoch < 0 ? 'moved' : 'older';
     }
     if (lost.has(key)) return 'stillLost';
     if (shortened !== undefined) return shortened;

@@ -16,6 +16,7 @@ import { CAUSES, findSuspectLogs, type SuspectLog } from './find-suspect-logs.ts
 const CHECK_INTERVAL_MS = 500;
 /** The znode's lists are limited by `jute.maxbuffer`. */
 const MAX_RECORDED_CHARACTERS = 512 * 1024;
+const MAX_LATER_LOSSES = 1000;
 const LISTED_IN_LOG = 20;
 
 export interface LogReportDependencies {
@@ -181,9 +182,12 @@ export class LogReport {
       characters += `"${topicPartitionKey(log)}",`.length;
       return characters <= MAX_RECORDED_CHARACTERS;
     });
+    const lost = listed.filter(isLost).map(topicPartitionKey);
+    const laterLosses = this.laterLosses(lost);
     await stores.brokers.setLogs(brokerId, {
       ...this.directories,
-      lost: listed.filter(isLost).map(topicPartitionKey),
+      lost,
+      ...(laterLosses.length > 0 && { laterLosses }),
       inDoubt: listed.filter((log) => !isLost(log)).map(topicPartitionKey),
       hasUnlisted: listed.length < all.length,
       epochBeforeLoss: listed.some(isLost)
@@ -191,6 +195,17 @@ export class LogReport {
         : undefined,
     });
     this.writtenCount = all.length;
+  }
+
+  /** Another directory may fail while the logs of an earlier failure are still reported. */
+  private laterLosses(lost: readonly string[]): string[] {
+    const { stored } = this;
+    if (stored?.epochBeforeLoss === undefined || stored.hasUnlisted) return [];
+    const earlier = new Set(stored.lost);
+    const entries = new Map(stored.laterLosses?.map((entry) => [entry.split('@')[0], entry]));
+    return lost
+      .flatMap((key) => (earlier.has(key) ? (entries.get(key) ?? []) : `${key}@${stored.brokerEpoch}`))
+      .slice(0, MAX_LATER_LOSSES);
   }
 
   /** Follows the changes for which a replica gets no LeaderAndIsr. */

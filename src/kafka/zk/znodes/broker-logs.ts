@@ -22,10 +22,12 @@ export interface BrokerLogs {
   readonly hasUnlisted: boolean;
   /** The epoch of the directories that had the lost logs, by which they are recognized if they come back. */
   readonly epochBeforeLoss: number | undefined;
+  /** The logs that were lost at a later start than the first ones, as `topic-partition@epoch` with their directory's epoch. */
+  readonly laterLosses?: readonly string[];
 }
 
 export function encodeBrokerLogs(logs: BrokerLogs): Buffer {
-  const { brokerEpoch, logDirs, lost, inDoubt, hasUnlisted, epochBeforeLoss } = logs;
+  const { brokerEpoch, logDirs, lost, inDoubt, hasUnlisted, epochBeforeLoss, laterLosses } = logs;
   return encodeObject({
     version: 1,
     broker_epoch: brokerEpoch,
@@ -34,6 +36,7 @@ export function encodeBrokerLogs(logs: BrokerLogs): Buffer {
     unverified: inDoubt,
     ...(hasUnlisted && { unlisted: 1 }),
     ...(epochBeforeLoss !== undefined && { epoch_before_loss: epochBeforeLoss }),
+    ...(laterLosses !== undefined && { later_losses: laterLosses }),
   });
 }
 
@@ -46,5 +49,6 @@ export function decodeBrokerLogs(brokerId: number, data: Buffer | null): BrokerL
     inDoubt: json.has('unverified') ? json.strings('unverified') : [],
     hasUnlisted: json.has('unlisted'),
     epochBeforeLoss: json.has('epoch_before_loss') ? json.integer('epoch_before_loss') : undefined,
+    ...(json.has('later_losses') && { laterLosses: json.strings('later_losses') }),
   };
 }

@@ -207,6 +207,11 @@ describe('the report of suspect logs', () => {
         [[{ ...STORED, lost: ['t-0'], epochBeforeLoss: 7 }], 1],
       ],
       [
+        'lists the later epoch of a log that is lost after others',
+        { ...LOST, stored: { lost: ['other-0'], epochBeforeLoss: 5 } },
+        [[{ ...STORED, lost: ['t-0'], epochBeforeLoss: 5, laterLosses: ['t-0@7'] }], 1],
+      ],
+      [
         'lists a log that was never created, without a warning',
         { hasLog: false },
         [[{ ...STORED, inDoubt: ['t-0'] }], 0],
