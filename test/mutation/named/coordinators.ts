@@ -52,7 +52,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: TRANSACTION_TEST, name: /cannot commit after another producer/, error: /is not fenced/ }],
-    simulation: { system: 'kafka-coordinators', seed: 11, steps: 3000, invariant: 'no crash of the program' },
+    simulation: { system: 'kafka-coordinators', seed: 11, steps: 3000, invariant: 'atomic visibility' },
   },
   // A new coordinator completes a transaction as its predecessor decided, instead of aborting it.
   {
@@ -75,7 +75,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       system: 'kafka-coordinators',
       seed: 11,
       steps: 3000,
-      invariant: 'every entry is moved once and in order',
+      invariant: 'atomic visibility',
     },
   },
   // An aborted transaction gets an ABORT marker.
