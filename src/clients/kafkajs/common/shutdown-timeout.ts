@@ -9,7 +9,7 @@ const MAX_TIMEOUT_MS = 60_000;
 
 /** How long a shutdown waits for a coordinator. The backoffs of `retry` can extend the default. */
 export function shutdownTimeoutMs(env: Env, retry: RetryOptions): number {
-  const { retries = DEFAULT_RETRIES } = retry;
+  const retries = retry.retries ?? DEFAULT_RETRIES;
   let totalMs = 0;
   for (let count = 1; count <= retries && totalMs < MAX_TIMEOUT_MS; count++)
     totalMs += retryPauseMs(env, { ...retry, factor: 0 }, count);
