@@ -7,7 +7,7 @@ import { GroupRegistry } from './group-registry.ts';
 import type { MessageStream } from './message-stream.ts';
 import type { OwnedPartition } from './owned-partition.ts';
 import { type FetchSettings, PartitionFetchers } from './partition-fetchers.ts';
-import { streamCounts, threadNames } from './topic-selection.ts';
+import { checkStreamCount, streamCounts, threadNames } from './topic-selection.ts';
 import type { Subscription } from './znodes.ts';
 
 /**
@@ -157,9 +157,13 @@ export class GroupMembership {
     const { compileRegExp } = this.context.env;
     for (const [topic, streamCount] of streamCounts(this.member.subscription, topics, compileRegExp)) {
       const partitions = await this.brokers.partitions(topic, this.onChange);
-      const threads = [...members].flatMap(([id, subscription]) =>
-        threadNames(id, streamCounts(subscription, topics, compileRegExp).get(topic) ?? 0),
-      );
+      let total = 0;
+      const threads = [...members].flatMap(([id, subscription]) => {
+        const count = streamCounts(subscription, topics, compileRegExp).get(topic) ?? 0;
+        total += count;
+        checkStreamCount(topic, total);
+        return threadNames(id, count);
+      });
       const own = threadNames(consumerId, streamCount);
       for (const [partition, thread] of assignRange(partitions, threads)) {
         const stream = this.member.streams(topic)[own.indexOf(thread)];

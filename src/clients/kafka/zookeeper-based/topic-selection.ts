@@ -3,6 +3,9 @@ import { groupMetadataTopic, transactionStateTopic } from '../../../wire/kafka/t
 import { invalidArgument, KafkaError } from '../common/kafka-error.ts';
 import type { Subscription } from './znodes.ts';
 
+/** For one topic, in a whole group. */
+const MAX_STREAMS = 100_000;
+
 /** Internal topics, which patterns never select (`exclude.internal.topics`). */
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([groupMetadataTopic, transactionStateTopic]);
 
@@ -38,6 +41,14 @@ export function topicFilter(expression: string, compile: CompileRegExp = RegExp)
   } catch {
     throw invalidArgument(`${expression} is not a valid topic pattern: write a regular expression`);
   }
+}
+
+/** Another member's count comes from its znode, which anyone may have written. */
+export function checkStreamCount(topic: string, count: number): void {
+  if (count > MAX_STREAMS)
+    throw invalidArgument(
+      `the group asks for ${count} streams of ${topic}, and the limit is ${MAX_STREAMS}: lower its members' stream counts`,
+    );
 }
 
 /** The owner names of a member's streams: `CONSUMER-0`, `CONSUMER-1` ... */

@@ -15,7 +15,7 @@ import { brokerConnections } from './broker-connections.ts';
 import { GroupMembership } from './group-membership.ts';
 import { MessageStream } from './message-stream.ts';
 import type { FetchSettings } from './partition-fetchers.ts';
-import { threadNames, topicFilter } from './topic-selection.ts';
+import { checkStreamCount, threadNames, topicFilter } from './topic-selection.ts';
 import type { Subscription } from './znodes.ts';
 import {
   type ClassicSessionOptions,
@@ -216,6 +216,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     if (!Number.isInteger(count) || count < 1) {
       throw invalidArgument(`invalid stream count ${count} for ${what}: specify a number of at least 1`);
     }
+    checkStreamCount(what, count);
     return threadNames('', count).map(() => new MessageStream(() => this.membership?.onCapacity()));
   }
 

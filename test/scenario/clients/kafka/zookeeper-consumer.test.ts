@@ -29,6 +29,17 @@ async function tell(story: (group: ClassicGroup) => Promise<void>, seed = 5): Pr
 }
 
 describe('a consumer that registers in ZooKeeper', { timeout: 120_000 }, () => {
+  it("refuses a billion streams, its own or another member's", async () => {
+    await tell(async (group) => {
+      const consumer = await group.connect('alpha');
+      await assert.rejects(consumer.createMessageStreams({ orders: 1e9 }), /limit is 100000/);
+      const registration = '{"version":1,"subscription":{"orders":1000000000}}';
+      await (await group.connect('beta')).createMessageStreams({ unused: 1 });
+      await group.zookeeper.create('/consumers/readers/ids/other', registration);
+      await assert.rejects(consumer.createMessageStreams({ orders: 1 }), /limit is 100000/);
+    });
+  });
+
   it('keeps registration, owners and offsets where those of 0.8 do, in their form', async () => {
     await tell(async (group) => {
       const { zookeeper } = group;
