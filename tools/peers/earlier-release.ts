@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
@@ -27,10 +27,19 @@ export async function extractRelease(toolbox: Toolbox, release: Release, directo
   await run('tar', ['xf', archive], { cwd: directory });
 }
 
+/** The check takes most of a build's time, and does not change its output. */
+function skipTypeCheck(directory: string): void {
+  const path = `${directory}/tsconfig.json`;
+  const config = JSON.parse(readFileSync(path, 'utf8')) as { compilerOptions: { noCheck?: boolean } };
+  config.compilerOptions.noCheck = true;
+  writeFileSync(path, JSON.stringify(config));
+}
+
 /** Builds a release, and returns its directory. */
 export function buildRelease(toolbox: Toolbox, release: Release): Promise<string> {
   return toolbox.once(`release-${COMMITS[release]}`, async (cwd) => {
     await extractRelease(toolbox, release, cwd);
+    skipTypeCheck(cwd);
     await run('npm', ['ci'], { cwd, timeoutMs: 900_000 });
     // After release 6, `npm ci` builds only the package, and the comparisons also import single modules.
     if (!existsSync(`${cwd}/dist/test`)) await run('npm', ['run', 'build'], { cwd, timeoutMs: 900_000 });
