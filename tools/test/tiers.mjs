@@ -12,8 +12,10 @@ const ENTRIES = {
     'fuzz/smoke',
     'scenario/kafka/recovery-cases',
     'scenario/migration/layouts',
+    'scenario/testkit/planted-bugs',
     'scenario/zookeeper/ensemble/bad-input',
     'swarm/tests/client-programs',
+    'swarm/tests/determinism',
     'swarm/tests/named-mutations',
     'swarm/tests/regressions',
     'swarm/tests/sensitivity',
@@ -44,8 +46,9 @@ const ENTRIES = {
     'scenario/streams/event-time',
     'scenario/streams/redeploy',
     'scenario/streams/registry-state',
+    'scenario/streams/schema-changes',
   ],
-  // One real run of each part of the product, and the rules of Node's `env`.
+  // One real run of each server and client, and the rules of Node's `env`.
   quick: [
     'integration/cli/commands',
     'integration/cli/launch',
@@ -56,7 +59,6 @@ const ENTRIES = {
     'integration/kafka/documented-apis',
     'integration/kafka/kafkajs',
     'integration/kafka/producer',
-    'integration/lab/lab',
     'integration/metrics/access',
     'integration/schema-registry/rest-api',
     'integration/streams/state-directory',
