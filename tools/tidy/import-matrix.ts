@@ -256,6 +256,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'lab/cluster',
     'lab/lab-console.ts',
     'lab/terminal/handlers.ts',
+    'lab/terminal/run-patterns.ts',
     'testkit/loopback',
     'console/api',
     'console/server',

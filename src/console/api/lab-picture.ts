@@ -188,7 +188,7 @@ export interface LabPicture {
   /** False until a broker has started, as in the lessons about ZooKeeper alone. */
   readonly hasBrokers: boolean;
   readonly producers: readonly SampleProducer[];
-  readonly terminalProducers: readonly Pick<SampleProducer, 'name' | 'topic'>[];
+  readonly terminalProducers: readonly Pick<SampleProducer, 'name' | 'topic' | 'acks'>[];
   readonly partitions: readonly LabPartition[];
   readonly groups: readonly LabGroup[];
   readonly consumers: readonly LabConsumer[];

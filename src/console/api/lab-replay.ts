@@ -17,7 +17,8 @@ export type RunRefusal =
   | 'unknownLesson'
   | 'tooLarge'
   | 'tooLong'
-  | 'tooManyPartitions';
+  | 'tooManyPartitions'
+  | 'unsupportedPattern';
 
 export type ReplayOutcome = 'replayed' | 'diverged' | 'stopped';
 

@@ -197,11 +197,11 @@ export class LabCluster {
     else void consumer.close();
   }
 
-  /** Creates a process for a client of any kind. A reset kills it. With `writesTo`, it is drawn as that topic's producer. */
-  spawn(name: string, writesTo?: string): ClientProcess {
+  /** Creates a process for a client of any kind. A reset kills it. With `producer`, it is drawn among the producers. */
+  spawn(name: string, producer?: ShownProcess['producer']): ClientProcess {
     const machine = this.deps.machines.spawn('client', name);
     const env = this.deps.machines.network.attach(machine.env, 'client');
-    const shown: ShownProcess = { name, writesTo };
+    const shown: ShownProcess = { name, producer };
     const connect: Env['net']['connect'] = async (options) => {
       const connection = await env.net.connect(options);
       if (this.isZooKeeperPort(options.port)) shown.zookeeperPort = connection.localPort;

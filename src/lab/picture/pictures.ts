@@ -26,7 +26,7 @@ const MAX_READ_TOPICS = 4;
 export interface ShownProcess {
   readonly name: string;
   /** The topic of a producer that has no counters. */
-  readonly writesTo: string | undefined;
+  readonly producer: Omit<LabPicture['terminalProducers'][number], 'name'> | undefined;
   /** Its own port on its last connection to ZooKeeper. */
   zookeeperPort?: number;
 }
@@ -136,7 +136,7 @@ export class Pictures {
       producers: deps.producers().filter(({ topic }) => subject.topics.includes(topic)),
       terminalProducers: deps
         .processes()
-        .flatMap(({ name, writesTo: topic }) => (topic === undefined ? [] : [{ name, topic }])),
+        .flatMap(({ name, producer }) => (producer === undefined ? [] : [{ name, ...producer }])),
       partitions,
       groups: this.groups,
       consumers: consumers.filter(({ topic }) => subject.topics.includes(topic)),

@@ -36,6 +36,7 @@ export class ReplayControl implements LabReplay {
   async link(): Promise<RunLink | RunRefusal> {
     const recording = await this.runs.whenReady((run) => run.recording());
     if (this.runs.current.budget.isExceeded) return 'tooManyPartitions';
+    if (!this.runs.current.patterns.isShareable) return 'unsupportedPattern';
     return recording === undefined ? 'tooLarge' : encodeLink(recording, this.build);
   }
 
@@ -110,6 +111,7 @@ export class ReplayControl implements LabReplay {
     let code: ReplayNotice['code'] = 'diverged';
     try {
       code = await this.runs.restartAs(recording, (run) => {
+        run.patterns.isFromLink = isFromLink;
         // This outlasts the replay, because a link can end while its requests are still in flight.
         if (isFromLink) run.onOverBudget = () => this.discard(run, opened);
         return replayer.play(run);

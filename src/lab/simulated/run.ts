@@ -12,6 +12,7 @@ import { Lab } from '../cluster/lab.ts';
 import { withShortSampleLogs } from '../cluster/layout.ts';
 import { PartitionBudget } from '../cluster/partition-budget.ts';
 import { type LabHandlers, labConsoleOptions, labHandlers, type TerminalHandlers } from '../lab-console.ts';
+import { RunPatterns } from '../terminal/run-patterns.ts';
 import { Playback } from './playback.ts';
 import { RecordedCalls } from './recorded-calls.ts';
 import { ActionLog, type Position } from './recording/action-log.ts';
@@ -48,6 +49,7 @@ export class Run {
   readonly playback: Playback;
   readonly calls: RecordedCalls;
   readonly history = new MessageHistory();
+  readonly patterns = new RunPatterns();
   readonly budget = new PartitionBudget();
   /** Set if the run came from a link. Any other run may exceed the budget. */
   onOverBudget: (() => void) | undefined;

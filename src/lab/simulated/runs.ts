@@ -74,7 +74,9 @@ export class Runs {
   }
 
   private newTerminal(tabs?: readonly number[]): TerminalHandlers {
-    return terminalHandlers({ afterReset: () => this.current.lab.afterReset() }, tabs);
+    return terminalHandlers({ afterReset: () => this.current.lab.afterReset() }, tabs, (source, flags) =>
+      this.current.patterns.compile(source, flags),
+    );
   }
 
   private inTurn<T>(change: () => Promise<T>): Promise<T> {

@@ -1,6 +1,7 @@
 import { type labTerminalCalls, MAX_TABS } from '../../console/api/lab-terminal.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
 import type { Handlers } from '../../console/server/common/handlers.ts';
+import type { CompileRegExp } from '../../env/patterns.ts';
 import type { Lab } from '../cluster/lab.ts';
 import { Screen } from './screen.ts';
 import { Tab } from './tab.ts';
@@ -9,13 +10,14 @@ import { Tab } from './tab.ts';
 export function terminalHandlers(
   lab: Pick<Lab, 'afterReset'>,
   firstTabs: readonly number[] = [1],
+  compileRegExp: CompileRegExp = RegExp,
 ): Handlers<typeof labTerminalCalls> {
   const tabs = new Map<number, Tab>();
   let lastLineId = 0;
   const open = (id = Math.max(0, ...tabs.keys()) + 1): Tab => {
     if (tabs.size >= MAX_TABS)
       throw new ConsoleError('TOO_MANY', `the terminal has at most ${MAX_TABS} tabs: close one first`, 409);
-    const tab = new Tab(id, new Screen(() => ++lastLineId));
+    const tab = new Tab(id, new Screen(() => ++lastLineId), compileRegExp);
     tabs.set(tab.id, tab);
     return tab;
   };

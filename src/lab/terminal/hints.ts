@@ -69,7 +69,8 @@ interface Argument {
 
 function argumentAt(words: readonly string[], index: number, prefix = ''): Argument | undefined {
   const value = words[index]?.slice(prefix.length);
-  if (value === undefined || value.startsWith('-')) return undefined;
+  // A negative number is a value, and not the next option.
+  if (value === undefined || /^-(?!\d)/.test(value)) return undefined;
   return { value, wordsWith: (other) => words.with(index, prefix + other) };
 }
 
@@ -84,6 +85,13 @@ function optionsIn(words: readonly string[], name: string): Argument[] {
 
 export function optionIn(words: readonly string[], name: string): Argument | undefined {
   return optionsIn(words, name)[0];
+}
+
+/** The `acks` of a console producer. 0 counts as 1, because both need only a leader. */
+export function acksIn(words: readonly string[]): 1 | 'all' {
+  const property = optionsIn(words, 'producer-property').findLast(({ value }) => value.startsWith('acks='));
+  const acks = optionIn(words, 'request-required-acks')?.value ?? property?.value.slice('acks='.length);
+  return acks === '0' || acks === '1' ? 1 : 'all';
 }
 
 export function argumentHint(words: readonly string[], addresses: Addresses): TerminalHint | undefined {

@@ -1,14 +1,14 @@
-import { errorMessage } from '../../base/error-message.ts';
 import { describeFailure } from '../../cli/common/failure.ts';
 import type { Streams, ToolEnv } from '../../cli/common/tool-env.ts';
 import { exitFor } from '../../cli/tool/tool.ts';
 import type { TerminalHint } from '../../console/api/lab-terminal.ts';
 import { MemoryDisk } from '../../env/memory/memory-disk.ts';
+import type { CompileRegExp } from '../../env/patterns.ts';
 import { type Tls, TlsError } from '../../env/tls.ts';
 import type { ClientProcess } from '../cluster/sample-clients.ts';
 import type { Addresses } from './addresses.ts';
 import type { Command } from './commands.ts';
-import { Re2RegExp } from './re2-regexp.ts';
+import { UnsupportedPatternError } from './re2-regexp.ts';
 import type { Screen } from './screen.ts';
 
 const SIGINT_EXIT_CODE = 130;
@@ -30,6 +30,7 @@ interface Dependencies {
   readonly client: ClientProcess;
   readonly addresses: Addresses;
   readonly screen: Screen;
+  readonly compileRegExp: CompileRegExp;
   /** Aborted when the lab is reset. */
   readonly reset: AbortSignal;
   /** Whether a broker is down, paused or isolated now. */
@@ -152,22 +153,23 @@ export class Job {
       net: this.deps.addresses.restrict(net, explain),
       streams: this.createStreams(),
       variables: {},
-      compileRegExp: (source, flags) => this.compileRegExp(source, flags),
+      compileRegExp: this.compileRegExp,
       configSources: { readFile: (path) => disk.readFile(path), variable: () => undefined },
     };
   }
 
-  private compileRegExp(source: string, flags: string): RegExp {
+  private readonly compileRegExp: CompileRegExp = (source, flags) => {
     try {
-      return new Re2RegExp(source, flags);
+      return this.deps.compileRegExp(source, flags);
     } catch (error) {
-      // Most commands only say that the pattern is invalid, though it may be valid outside the lab.
-      this.screen?.error(
-        `The lab needs a short RE2 pattern, without lookaround or backreferences: ${errorMessage(error)}`,
-      );
+      // Most commands only say that the pattern is invalid.
+      if (error instanceof UnsupportedPatternError)
+        this.screen?.error(
+          `A run from a link needs a short RE2 pattern, without lookaround or backreferences (${error.message}). Reset the lab to use this pattern.`,
+        );
       throw error;
     }
-  }
+  };
 
   private createStreams(): Streams {
     return {

@@ -8,6 +8,8 @@ const MAX_SEARCH_US = 2_000_000;
 
 type Compiled = Exclude<ReturnType<typeof compilePattern>, string>;
 
+export class UnsupportedPatternError extends SyntaxError {}
+
 /** Matches with RE2, because a link can enter any pattern. It is a `RegExp` for `Consumer.subscribe`, but reports no groups. */
 export class Re2RegExp extends RegExp {
   private readonly compiled: Compiled;
@@ -16,8 +18,10 @@ export class Re2RegExp extends RegExp {
   /** `matchAll` passes an instance, to make a copy for each text. */
   constructor(source: string | Re2RegExp, flags: string) {
     super('', flags);
-    this.compiled =
+    const compiled =
       typeof source === 'string' ? compile(this.dotAll ? `(?s)${source}` : source) : source.compiled;
+    if (typeof compiled === 'string') throw new UnsupportedPatternError(compiled);
+    this.compiled = compiled;
   }
 
   override exec(text: string): RegExpExecArray | null {
@@ -25,7 +29,7 @@ export class Re2RegExp extends RegExp {
     if (this.global) this.searchUs += matchCostUs(this.compiled, text.slice(from));
     if (this.searchUs > MAX_SEARCH_US)
       throw new CliError(
-        'Splitting this line could take too long in the lab: shorten the line or the separator',
+        'Splitting this line could take too long in a run from a link: shorten the line or the separator',
       );
     const matcher = this.compiled.matcher(text);
     this.lastIndex = 0;
@@ -36,10 +40,14 @@ export class Re2RegExp extends RegExp {
   }
 }
 
-function compile(source: string): Compiled {
+export function isRe2Pattern(source: string): boolean {
+  return typeof compile(source) !== 'string';
+}
+
+/** Returns the reason if the pattern is refused. */
+function compile(source: string): Compiled | string {
   // Like a transactional id, and unlike a topic name, a separator may have any characters.
   const compiled = compilePattern(source, 'transactional id');
-  if (typeof compiled === 'string') throw new SyntaxError(compiled);
-  if (compiled.programSize() > MAX_INSTRUCTIONS) throw new SyntaxError('it is too large');
+  if (typeof compiled !== 'string' && compiled.programSize() > MAX_INSTRUCTIONS) return 'it is too large';
   return compiled;
 }

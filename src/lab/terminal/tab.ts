@@ -1,9 +1,18 @@
 import { type CommandSubject, MAX_LINES } from '../../console/api/lab-terminal.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { CompileRegExp } from '../../env/patterns.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { Addresses } from './addresses.ts';
 import { findCommand, jps } from './commands.ts';
-import { adviceFor, argumentHint, HELP, optionIn, unknownCommandHint, withoutChroot } from './hints.ts';
+import {
+  acksIn,
+  adviceFor,
+  argumentHint,
+  HELP,
+  optionIn,
+  unknownCommandHint,
+  withoutChroot,
+} from './hints.ts';
 import { Job } from './job.ts';
 import type { Screen } from './screen.ts';
 import { wordsOf } from './shell-line.ts';
@@ -18,15 +27,17 @@ interface Typed {
 export class Tab {
   readonly id: number;
   readonly screen: Screen;
+  private readonly compileRegExp: CompileRegExp;
   private last: (CommandSubject & { readonly reset: AbortSignal }) | undefined;
   private job: Job | undefined;
   private typed: Typed[] = [];
   /** The preceding lines of a command, which ended in a backslash. */
   private continued: string[] = [];
 
-  constructor(id: number, screen: Screen) {
+  constructor(id: number, screen: Screen, compileRegExp: CompileRegExp) {
     this.id = id;
     this.screen = screen;
+    this.compileRegExp = compileRegExp;
     screen.hint(HELP);
   }
 
@@ -131,11 +142,13 @@ export class Tab {
     if (chroot !== undefined) screen.hintOnce({ code: 'noChroot', subject: chroot });
     const advice = adviceFor(words, writesTo !== undefined);
     if (advice !== undefined) screen.hint(advice);
-    const client = cluster.spawn(`terminal-${this.id}`, writesTo);
+    const producer = writesTo === undefined ? undefined : { topic: writesTo, acks: acksIn(words) };
+    const client = cluster.spawn(`terminal-${this.id}`, producer);
     this.job = new Job(command, {
       client,
       addresses,
       screen,
+      compileRegExp: this.compileRegExp,
       reset: cluster.closed,
       hasFault: () =>
         cluster

@@ -93,7 +93,20 @@ function untilOwners(topic: string, group: string, count: number): Promise<void>
   });
 }
 
-test('patterns match without backtracking, and one that RE2 refuses is explained', async () => {
+test("the reader's own run accepts lookaround and backreferences, and is then not shared", async () => {
+  const tab = await openTab();
+  assert.equal(await tab.run(`${TOPICS} --list --topic 'ord.rs'`), 'orders');
+  assert.equal(typeof (await lab.replay.link()), 'object');
+  for (const pattern of ['(?!c|_).*', 'o(r)de\\1s'])
+    assert.equal(await tab.run(`${TOPICS} --list --topic '${pattern}'`), 'orders');
+  assert.equal(await lab.replay.link(), 'unsupportedPattern');
+  await lab.call('lab.reset', {});
+});
+
+test("a link's run matches patterns without backtracking, and explains one that RE2 refuses", async () => {
+  const link = await lab.replay.link();
+  await lab.replay.open(typeof link === 'string' ? assert.fail(link) : link);
+  lab.simulation.set({ isPaused: false });
   const tab = await openTab();
   const topic = 'a'.repeat(60);
   await tab.run(`${TOPICS} --create --topic ${topic} --partitions 1 --replication-factor 1`);
@@ -110,7 +123,22 @@ test('patterns match without backtracking, and one that RE2 refuses is explained
   }
   for (const pattern of ['(?!a).*', '(.?){900}'])
     assert.match(await tab.run(`${TOPICS} --list --topic '${pattern}'`), /needs a short RE2 pattern/);
-  await tab.run(`${TOPICS} --delete --topic ${topic}`);
+  await lab.call('lab.reset', {});
+  assert.equal(await tab.run(`${TOPICS} --list --topic '(?!c|_).*'`), 'orders');
+});
+
+test("the picture has a console producer's acks, which decide what it waits for", async () => {
+  const tab = await openTab();
+  for (const [options, acks] of [
+    ['', 'all'],
+    ['--request-required-acks 1', 1],
+    ['--producer-property linger.ms=1 --producer-property acks=0', 1],
+    ['--producer-property acks=1 --request-required-acks=-1', 'all'],
+  ]) {
+    await tab.run(`${PRODUCER} --topic clicks ${options}`);
+    assert.equal((await pictureOf('clicks')).terminalProducers[0]?.acks, acks);
+    await tab.stop('Ctrl-D');
+  }
 });
 
 test('RE2 splits a line as RegExp does, and refuses a quadratic search', () => {

@@ -36,11 +36,11 @@ export function Producers({ picture }: { picture: LabPicture }) {
           <LastError failure={failure} />
         </div>
       ))}
-      {typed.map(({ name, topic }) => (
+      {typed.map(({ name, topic, acks }) => (
         <div key={name} class="server" data-client={name}>
           <strong data-anchor={clientAnchor(name)}>{name}</strong>
           <small>console-producer</small>
-          <Waits waits={withoutOldLeaders(waitsOfProducer({ topic, acks: 'all' }, picture))} />
+          <Waits waits={withoutOldLeaders(waitsOfProducer({ topic, acks }, picture))} />
         </div>
       ))}
     </section>

@@ -59,6 +59,10 @@ export const t = texts({
     `A link cannot replay a run that creates more than ${partitions} partitions in total. A reset begins a new run.`,
     `链接无法重放累计创建超过 ${partitions} 个分区的运行。重置后会开始新的运行。`,
   ],
+  unsupportedPattern: [
+    'A link cannot replay this run, because a pattern in the terminal has lookaround or backreferences, or is very long. A reset begins a new run.',
+    '链接无法重放本次运行，因为终端中的某个正则表达式含有环视或反向引用，或者过长。重置后会开始新的运行。',
+  ],
   overBudget: [
     `The link's run was stopped, because it created more than ${partitions} partitions in total. The lab was reset.`,
     `链接中的运行累计创建了超过 ${partitions} 个分区，因此已停止。实验室已重置。`,
