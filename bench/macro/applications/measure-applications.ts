@@ -44,7 +44,7 @@ export const applications = compared({
   marker: 'applications',
   ...withBothApaches,
   steps: brokersBed(1).steps(
-    ...['none', 'lz4', 'snappy', 'zstd', 'gzip'].map((codec) =>
+    ...['none', 'lz4', 'snappy', 'gzip'].map((codec) =>
       produceJson(
         `keyed JSON, 12 partitions, ${codec === 'none' ? 'uncompressed' : codec}`,
         12,
