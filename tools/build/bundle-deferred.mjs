@@ -15,20 +15,23 @@ const DEFERRED = [
 const PATCHES_MODULES = /[\\/]env[\\/]node[\\/]seal\.ts$/;
 const PREFIX = '\0deferred:';
 
-/** Whether this import is replaced by a module that loads the real one when an export is first read. */
-export const isDeferred = (source, importer = '') =>
-  DEFERRED.includes(source) && !importer.startsWith(PREFIX) && !PATCHES_MODULES.test(importer);
-
+/** Replaces these imports by modules that load the real ones when an export is first read. */
 export const deferredImports = {
   name: 'deferred-imports',
-  resolveId: (source, importer) => (isDeferred(source, importer) ? PREFIX + source : null),
-  load(id) {
-    if (!id.startsWith(PREFIX)) return null;
-    const source = id.slice(PREFIX.length);
-    const names = Object.keys(createRequire(import.meta.url)(source));
-    return `let loaded;
+  resolveId: {
+    filter: { id: new RegExp(`^(?:${DEFERRED.join('|')})$`) },
+    handler: (source, importer = '') =>
+      importer.startsWith(PREFIX) || PATCHES_MODULES.test(importer) ? null : PREFIX + source,
+  },
+  load: {
+    filter: { id: /^.deferred:/ },
+    handler(id) {
+      const source = id.slice(PREFIX.length);
+      const names = Object.keys(createRequire(import.meta.url)(source));
+      return `let loaded;
 const load = () => (loaded ??= require('${source}'));
 for (const name of '${names.join(' ')}'.split(' '))
   Object.defineProperty(module.exports, name, { enumerable: true, get: () => load()[name] });`;
+    },
   },
 };

@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
 import { helperChunks } from './bundle-chunks.mjs';
-import { deferredImports, isDeferred } from './bundle-deferred.mjs';
+import { deferredImports } from './bundle-deferred.mjs';
 import { writeKafkajsAlias } from './bundle-kafkajs-alias.mjs';
 import { bundleLab, writeLabFile } from './bundle-lab.mjs';
 import { licensesOf } from './bundle-licenses.mjs';
@@ -29,8 +29,14 @@ const libraries = ['embedded', 'zookeeper', 'kafka', 'clients', 'testkit', 'stre
 // A library is installed or bundled, never both: only development dependencies are bundled.
 const { dependencies, peerDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 const INSTALLED = Object.keys({ ...dependencies, ...peerDependencies });
-const isExternal = (source) =>
-  source.startsWith('node:') || INSTALLED.some((name) => `${source}/`.startsWith(`${name}/`));
+/** Like the other hooks it has a filter, because each call from the bundler's threads is expensive. */
+const externalImports = {
+  name: 'external-imports',
+  resolveId: {
+    filter: { id: new RegExp(`^node:|^(?:${INSTALLED.join('|')})(?:/|$)`) },
+    handler: (id) => ({ id, external: true }),
+  },
+};
 
 const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, ["']([\w$]+)["'], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);$/gm;
@@ -64,7 +70,7 @@ function minify({ fileName, code: source }) {
 /** The loader of the other bundles is built separately, so that it is one file. */
 const sharedLoader = {
   name: 'shared-loader',
-  resolveId: (source) => (source.endsWith('/code-cache.ts') ? { id: 'code-cache', external: true } : null),
+  resolveId: { filter: { id: /\/code-cache\.ts$/ }, handler: () => ({ id: 'code-cache', external: true }) },
 };
 
 /** Replaces a module in WebAssembly's text format by its binary, so that the package needs no assembler. */
@@ -96,12 +102,11 @@ const { output } = await build({
     ['sandbox-worker', 'src/env/node/sandbox-worker.ts'],
   ]),
   platform: 'node',
-  plugins: [sharedLoader, assembledPrograms, deferredImports, plainExports],
+  plugins: [sharedLoader, assembledPrograms, deferredImports, externalImports, plainExports],
   // Omits a comment with the path of each module.
   experimental: { attachDebugInfo: 'none' },
   // The global is a getter, which the engine calls on every use.
   transform: { target: 'node20', inject: { Buffer: ['node:buffer', 'Buffer'] } },
-  external: (source, importer) => !isDeferred(source, importer) && isExternal(source),
   output: {
     dir: 'dist/bundle',
     format: 'cjs',

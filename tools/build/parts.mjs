@@ -2,6 +2,8 @@
 import { availableParallelism } from 'node:os';
 
 const COMPILER = 'node_modules/typescript/bin/tsc';
+/** The compiler keeps nearly all that it allocates, so frequent garbage collections only cost time. */
+const COMPILER_ENV = { GOGC: '300' };
 /** Each checker resolves the shared types again, so the default of four wastes time on fewer cores. */
 const CHECKERS = String(Math.min(4, availableParallelism()));
 
@@ -15,6 +17,7 @@ export const PARTS = {
   },
   declarations: {
     command: ['tools/build/types.mjs'],
+    env: COMPILER_ENV,
     inputs: ['src', 'tools/build'],
     outputs: ['dist/types'],
   },
@@ -27,8 +30,7 @@ export const PARTS = {
   // A module for each source file, for tests, tools and benchmarks. Only this part checks types.
   modules: {
     command: [COMPILER, '-p', 'tsconfig.json', '--checkers', CHECKERS],
-    // The compiler keeps nearly all that it allocates, so frequent garbage collections only cost time.
-    env: { GOGC: '300' },
+    env: COMPILER_ENV,
     inputs: ['bench', 'src', 'test', 'tools'],
     outputs: ['dist/src', 'dist/test', 'dist/tools'],
   },

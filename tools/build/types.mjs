@@ -18,7 +18,8 @@ rmSync(EMITTED, { recursive: true, force: true });
 rmSync(TYPES, { recursive: true, force: true });
 const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
 // Checking the types is left to the part `modules`. It takes twice as long as emitting them.
-const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--outDir', EMITTED];
+// With several threads, each would resolve the shared types again.
+const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--singleThreaded', '--outDir', EMITTED];
 const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' });
 if (status !== 0) process.exit(1);
 
