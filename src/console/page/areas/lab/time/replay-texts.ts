@@ -1,10 +1,11 @@
 import { RUN_LIMITS } from '../../../../api/lab-replay.ts';
 import { texts } from '../../../common/language.ts';
+import { count } from '../../../ui/format.ts';
 
 const { minutes } = RUN_LIMITS;
-const actions = RUN_LIMITS.actions.toLocaleString('en');
-const characters = RUN_LIMITS.linkCharacters.toLocaleString('en');
-const partitions = RUN_LIMITS.partitions.toLocaleString('en');
+const actions = count(RUN_LIMITS.actions);
+const characters = count(RUN_LIMITS.linkCharacters);
+const partitions = count(RUN_LIMITS.partitions);
 const megabytes = RUN_LIMITS.inputBytes / 1e6;
 
 export const t = texts({
