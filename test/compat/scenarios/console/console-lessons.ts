@@ -96,6 +96,8 @@ const DRAWN: Partial<Record<LessonId, readonly string[]>> = {
 };
 /** Longer than the interval of the sample producer. */
 const WATCH_MS = 1200;
+/** A healed broker needs a new ZooKeeper session before it fetches. */
+const WATCH_HEAL_MS = 4000;
 
 /** The elements that the picture must show on the first screen, and their number. */
 const SHOWN: Record<Moment, readonly [selector: string, count: number]> = {
@@ -131,19 +133,19 @@ function learnerOf(visit: PageVisit, language: Language, folder: string) {
   const label = (key: keyof typeof LABELS) => inLanguage<string>(language, LABELS[key]);
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const press = (name: string, call: string) => cause(call, () => button(name).click());
-  let afterStep: (() => Promise<void>) | undefined;
+  let afterStep: ((watchMs: number) => Promise<void>) | undefined;
   const learner: Learner = {
     caller,
     // The checks do not depend on the language.
     waitsBeforeSteps: language === 'en',
     async control(action, role, id) {
       await press(`${label(action)} ${label(role)} ${id}`, 'control');
-      await afterStep?.();
+      await afterStep?.(action === 'heal' ? WATCH_HEAL_MS : WATCH_MS);
     },
     async act(action) {
       await press(label(action), 'actInLesson');
       if (action !== 'nextStep') await page.locator(`[data-outcome="${action}"]`).waitFor();
-      await afterStep?.();
+      await afterStep?.(WATCH_MS);
     },
     async addConsumer(group) {
       await page.locator('.lab-groups').getByRole('textbox').fill(group);
@@ -171,7 +173,7 @@ function learnerOf(visit: PageVisit, language: Language, folder: string) {
         .getAttribute('data-missing')) as Missing | null;
     },
   };
-  const start = async (lesson: LessonId, watch?: () => Promise<void>): Promise<void> => {
+  const start = async (lesson: LessonId, watch?: typeof afterStep): Promise<void> => {
     afterStep = watch;
     await page.setViewportSize(SCREEN);
     await page.locator('.lessons').getByRole('combobox').selectOption(lesson);
@@ -217,8 +219,8 @@ const fileLessons: Scenario = {
             const kinds = await drawnKinds(visit.page);
             return DRAWN[lesson]?.filter((kind) => !kinds.includes(kind)) ?? [];
           };
-          await learner.start(lesson, async () => {
-            if ((await undrawn()).length > 0) await watchFor(visit.page, WATCH_MS);
+          await learner.start(lesson, async (watchMs) => {
+            if ((await undrawn()).length > 0) await watchFor(visit.page, watchMs);
           });
           await watchMessages(visit.page);
           await learner.complete(lesson);

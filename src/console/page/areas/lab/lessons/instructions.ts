@@ -151,8 +151,8 @@ export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
       '两个生产者写入 `payments`：A 使用 `acks=1`，B 使用 `acks=all`。请观察哪些副本收到了它们接下来的消息 A2 和 B2。',
     ],
     steps: [
-      'Isolate the broker that leads `payments`. The producers still reach it.\nSend records, one from each producer. Only A2 is acknowledged.\nSkip the time until another broker leads.\nHeal the old leader, and skip again.',
-      '隔离 `payments` 的 Leader 所在的 Broker。生产者仍能连上它。\n发送消息，每个生产者各一条。只有 A2 得到确认。\n快进到另一个 Broker 成为 Leader。\n解除旧 Leader 的隔离，然后再次快进。',
+      'Isolate the broker that leads `payments`. The producers still reach it.\nSend records, one from each producer. Only A2 is acknowledged.\nSkip the time until another broker leads.\nHeal the old leader, and watch it fetch from the new one. Then skip again.',
+      '隔离 `payments` 的 Leader 所在的 Broker。生产者仍能连上它。\n发送消息，每个生产者各一条。只有 A2 得到确认。\n快进到另一个 Broker 成为 Leader。\n解除旧 Leader 的隔离，观察它从新 Leader 拉取消息，然后再次快进。',
     ],
   }),
   keys: texts({
