@@ -10,6 +10,7 @@ const ENTRIES = {
     'integration',
     // Random or enumerated input.
     'fuzz/smoke',
+    'integration/env/tls-chains',
     'scenario/kafka/recovery-cases',
     'scenario/migration/layouts',
     'scenario/testkit/planted-bugs',
@@ -44,6 +45,7 @@ const ENTRIES = {
     'scenario/migration/zookeeper',
     'scenario/schema-registry/instances',
     'scenario/streams/event-time',
+    'scenario/streams/one-instance',
     'scenario/streams/redeploy',
     'scenario/streams/registry-state',
     'scenario/streams/schema-changes',

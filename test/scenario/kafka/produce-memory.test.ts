@@ -6,6 +6,7 @@ import type { ProduceRequest } from '../../../src/wire/kafka/messages/00-produce
 import type { Infer } from '../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { collectGarbage } from '../../support/memory-left.ts';
+import { sweep } from '../../support/seeds.ts';
 
 test('acks=all requests that fill the memory limit are replicated, and the ISR stays complete', async () => {
   const cluster = new ClusterSimulation(1, {
@@ -35,7 +36,7 @@ test('acks=all requests that fill the memory limit are replicated, and the ISR s
   });
 });
 
-for (const kind of ['plain', 'transactional']) {
+for (const kind of sweep(['transactional', 'plain'])) {
   test(`${kind} requests that wait for a frozen follower keep no buffers, and delay no other topic`, async () => {
     const cluster = new ClusterSimulation(1, {
       'streamkeeper.queued.max.produce.bytes': '1000000',

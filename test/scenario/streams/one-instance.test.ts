@@ -14,7 +14,6 @@ import {
 } from '../../../src/streams/index.ts';
 import { UpstreamProgress } from '../../../src/streams/runtime/upstream-progress.ts';
 import { decodeOffsetMetadata } from '../../../src/streams/task/offset-metadata.ts';
-import { sweepSize } from '../../support/seeds.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
 
 type Clicks = Stream<string | null, string | null, 'value'>;
@@ -161,7 +160,7 @@ describe('the watermark of one instance', () => {
     const { built, counts } = finalCounts((input) => detour(detour(detour(input))));
     const app = await start(setup, { clicks: 2 }, built, { exactlyOnce: true });
     // Input never pauses, so the repartition topics are never all empty.
-    const seconds = sweepSize(30, 12);
+    const seconds = 30;
     for (const i of range(seconds * 10)) {
       await setup.producer.sendMany(range(10).map((j) => click(j % 2, i * 100 + j * 10)));
       await setup.cluster.sim.advance(5);

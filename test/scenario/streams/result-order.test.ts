@@ -6,6 +6,7 @@ import * as streams from '../../../src/streams/index.ts';
 import { cellName } from '../../compat/comparison/cells.ts';
 import type { StreamsCell } from '../../compat/comparison/streams/conditions.ts';
 import { observe } from '../../compat/comparison/streams/observe.ts';
+import { sweep } from '../../support/seeds.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
 
 const CELL: StreamsCell = {
@@ -88,11 +89,14 @@ describe('a left join', () => {
 
   const growing = (at: number): number => at * (at % 10 === 9 ? 500 : 1000);
   const jittered = (at: number): number => 2000 + at * 10 - ((at * 2) % 13) * 100;
-  for (const { timeOf, length, graceMs, isRekeyed } of [
-    { timeOf: growing, length: 100, graceMs: 0, isRekeyed: false },
-    { timeOf: growing, length: 100, graceMs: 0, isRekeyed: true },
-    { timeOf: jittered, length: 5000, graceMs: 6000, isRekeyed: true },
-  ])
+  for (const { timeOf, length, graceMs, isRekeyed } of sweep(
+    [
+      { timeOf: growing, length: 100, graceMs: 0, isRekeyed: false },
+      { timeOf: growing, length: 100, graceMs: 0, isRekeyed: true },
+      { timeOf: jittered, length: 5000, graceMs: 6000, isRekeyed: true },
+    ],
+    2,
+  ))
     withBroker(
       `and a count beside it lose nothing of a backlog with ${timeOf.name} disorder (grace ${graceMs}, rekey ${isRekeyed})`,
       async ({ env, admin, producer }) => {

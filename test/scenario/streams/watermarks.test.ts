@@ -12,6 +12,7 @@ import {
   tumbling,
 } from '../../../src/streams/index.ts';
 import { decodeOffsetMetadata, encodeOffsetMetadata } from '../../../src/streams/task/offset-metadata.ts';
+import { sweep } from '../../support/seeds.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
 
 type Clicks<Lost extends 'value' = never> = Stream<string | null, string | null, Lost>;
@@ -173,7 +174,7 @@ describe('the watermark behind a repartition topic', () => {
     assert.equal(decodeOffsetMetadata(committed?.metadata ?? '')?.times.get('#delay-1'), 700);
   });
 
-  for (const exactlyOnce of [false, true])
+  for (const exactlyOnce of sweep([false, true]))
     withBroker(
       `covers a call that ends during the commit that leaves it out, with exactlyOnce ${exactlyOnce}`,
       async (setup) => {

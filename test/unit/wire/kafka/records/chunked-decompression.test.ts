@@ -31,6 +31,7 @@ import { writeRecord } from '../../../../../src/wire/kafka/records/record.ts';
 import { RecordScanner, type ScannedRecord } from '../../../../../src/wire/kafka/records/record-scanner.ts';
 import { RecordWalk } from '../../../../../src/wire/kafka/records/record-walk.ts';
 import { scanRecords } from '../../../../../src/wire/kafka/records/scan-records.ts';
+import { sweepSize } from '../../../../support/seeds.ts';
 
 const random = new SimRandom(1);
 const WORDS = ['offset', 'broker', '{"id":', ' ', '\n', 'ABCDEFGHIJKLMNOPQRSTUVWXYZABCDEFGHIJKLMNOP'];
@@ -74,7 +75,7 @@ describe('decompressing in chunks', () => {
 
     it(`${codec}: damage is a typed error, or nothing that grows`, () => {
       const packed = compress(codec, CONTENTS.text.subarray(0, 30_000), 2);
-      for (let round = 0; round < 400; round++) {
+      for (let round = 0; round < sweepSize(400, 80); round++) {
         const damaged = Buffer.from(
           packed.subarray(0, packed.length - (round % 2) * random.below(packed.length)),
         );
