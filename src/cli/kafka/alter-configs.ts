@@ -37,7 +37,9 @@ function parsePairs(text: string): [string, string][] {
     const pair = part.split(new RegExp(`=${outside}`));
     const [key, value] = pair;
     if (pair.length !== 2 || key === undefined || value === undefined) {
-      throw illegalArgument('requirement failed: Invalid entity config: write each setting as KEY=VALUE.');
+      throw illegalArgument(
+        'requirement failed: Invalid entity config: write each setting as KEY=VALUE, and a list as KEY=[A,B].',
+      );
     }
     return [key.trim(), value.replaceAll(/\[?\]?/g, '').trim()];
   });
