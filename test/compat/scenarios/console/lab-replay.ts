@@ -119,6 +119,8 @@ async function goBackAndShare({ page, url, look }: PageVisit): Promise<string> {
   await step();
   await press(page, 'Previous message');
   await page.locator('.lab-picture:disabled .lab-messages li').first().waitFor();
+  await page.getByText(/^The past/).waitFor();
+  assert.equal(await page.locator('.stepper .badge').count(), 0);
   await look('earlier');
   await press(page, 'Continue from here');
   await page.locator('[data-replay=replayed]').waitFor();
@@ -127,6 +129,31 @@ async function goBackAndShare({ page, url, look }: PageVisit): Promise<string> {
   await look('share');
   await press(page, 'Cancel');
   return share(page);
+}
+
+async function waitWhilePaused({ page, url }: PageVisit): Promise<void> {
+  await load(page, `${url}#/lab?lesson=introduction`);
+  await press(page, 'Pause time');
+  await press(page, 'Next step');
+  const reason = page.getByText('This step waits, because the time is paused');
+  await reason.waitFor();
+  await press(page, 'Run');
+  await reason.waitFor({ state: 'detached' });
+}
+
+async function keepViewBesideTerminal({ page, url }: PageVisit): Promise<void> {
+  await load(page, url);
+  await press(page, 'Pause time');
+  await press(page, 'Terminal');
+  await driverOf(page).call('lab.enter', { tab: 1, text: 'zkCli.sh ls /' });
+  await page.getByPlaceholder('the time is paused').waitFor();
+  await page.waitForURL(/system=ZooKeeper/);
+  await page.locator('.lab-main').getByText('Kafka', { exact: true }).first().click();
+  await page.evaluate(`${PAGE_LAB}.replay.continueFrom()`);
+  await page.locator('[data-replay=replayed]').waitFor();
+  await page.getByPlaceholder('the time is paused').waitFor();
+  await driverOf(page).advance(3000);
+  assert.match(page.url(), /system=Kafka/);
 }
 
 const links: Scenario = {
@@ -142,6 +169,8 @@ const links: Scenario = {
         await page.goto(link);
         await page.locator(`[data-replay=${code}]`).waitFor();
       };
+      await waitWhilePaused(visit);
+      await keepViewBesideTerminal(visit);
       const link = await goBackAndShare(visit);
       await press(page, 'Run');
       await open('lab?system=Kafka');

@@ -6,6 +6,8 @@ export interface Place extends Pick<Address, 'query'> {
   readonly view: string;
   /** Hides the events of other topics, unless the user filters by one. */
   readonly topics?: readonly string[] | undefined;
+  /** Set while the lab shows an earlier message. */
+  readonly rewoundMs?: number | undefined;
 }
 
 type Changes = Parameters<typeof href>[1];

@@ -57,7 +57,11 @@ export function EventRows({ timeline, place, ...context }: Context & { timeline:
               key={eventKey(row.first)}
               data-type={row.first.type}
               data-kind={kindOf(row.first) ?? 'action'}
-              data-later={step !== null && page.total - 1 - page.from - index > step}
+              data-later={
+                step === null
+                  ? row.first.timeMs > (place.rewoundMs ?? Number.POSITIVE_INFINITY)
+                  : page.total - 1 - page.from - index > step
+              }
               aria-current={row === current && 'step'}
             >
               <Row row={row} {...context} />

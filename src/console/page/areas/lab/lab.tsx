@@ -17,7 +17,7 @@ import { t } from './common/texts.ts';
 import { Lessons } from './lessons/lessons.tsx';
 import { LabPictureView } from './picture/lab-picture.tsx';
 import { LabTerminal } from './terminal/terminal.tsx';
-import { useOnMessage } from './time/frame.ts';
+import { useOnMessage, useRewoundMs } from './time/frame.ts';
 import { WithReplay } from './time/replay.tsx';
 import { TimeControls } from './time/time-controls.tsx';
 
@@ -47,6 +47,8 @@ function RunningLab({ query }: Pick<Address, 'query'>) {
   };
   const reset = () => call('lab.reset', {}).then(afterReset);
   const event = reading.data?.event;
+  const rewoundMs = useRewoundMs();
+  const pastMs = event?.timeMs ?? rewoundMs;
   const revealed = state.data?.revealed;
   const hidden = revealed && INTRODUCTION_STEPS.slice(revealed.length).join(' ');
   return (
@@ -54,15 +56,15 @@ function RunningLab({ query }: Pick<Address, 'query'>) {
       <div class="row lab-heading">
         <h1>{t.lab}</h1>
         <p class="faint" role="status">
-          {event ? (
+          {pastMs !== undefined ? (
             <>
-              <strong class="warn">{events.past(time(event.timeMs))}</strong> <Sentence event={event} />
+              <strong class="warn">{events.past(time(pastMs))}</strong> {event && <Sentence event={event} />}
             </>
           ) : (
             t[pageLab === undefined ? 'intro' : 'introInPage']
           )}
         </p>
-        <TimeControls />
+        <TimeControls eventMs={event?.timeMs} />
         {at === undefined ? (
           <button
             type="button"
@@ -91,6 +93,7 @@ function RunningLab({ query }: Pick<Address, 'query'>) {
               <Timeline
                 key={current.generation}
                 {...place}
+                rewoundMs={rewoundMs}
                 topics={current.lesson === null ? undefined : reading.data?.picture.subject.topics}
               />
               {pageLab === undefined && <Addresses />}

@@ -73,7 +73,9 @@ export function Stepper({ place, timeline }: { place: Place; timeline: Timeline 
         <button type="button" disabled={isLive} onClick={() => moveTo(position + 1)}>
           {t.later}
         </button>
-        <span class={isLive ? 'badge' : 'badge warn'}>{label}</span>
+        {(!isLive || place.rewoundMs === undefined) && (
+          <span class={isLive ? 'badge' : 'badge warn'}>{label}</span>
+        )}
       </div>
       <Trouble failure={action.failure} />
     </>

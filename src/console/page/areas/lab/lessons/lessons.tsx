@@ -13,6 +13,7 @@ import { call } from '../../../common/calls.ts';
 import { useAction } from '../../../common/hooks.ts';
 import { Trouble } from '../../../ui/notices.tsx';
 import { Text } from '../../../ui/text.tsx';
+import { useIsPaused } from '../time/frame.ts';
 import { type Explanation, explain } from './explanations.ts';
 import { ACTIONS, INSTRUCTIONS } from './instructions.ts';
 import { Introduction } from './introduction.tsx';
@@ -123,6 +124,8 @@ interface ControlsProps extends Pick<Props, 'onAction'> {
 function Controls({ lesson, hasNextStep, onAction, onCompleted, onChoose }: ControlsProps) {
   const [result, setResult] = useState<ActionOutcome | LessonCheck | null>(null);
   const { isBusy, failure, run } = useAction();
+  const isPaused = useIsPaused();
+  const [isActing, setActing] = useState(false);
   const show = (work: () => Promise<ActionOutcome | LessonCheck>): void => {
     if (isBusy) return;
     setResult(null);
@@ -133,7 +136,13 @@ function Controls({ lesson, hasNextStep, onAction, onCompleted, onChoose }: Cont
     });
   };
   const act = (action: LessonAction): void => {
-    show(() => call('lab.actInLesson', { lesson, action }).finally(onAction));
+    show(() => {
+      setActing(true);
+      return call('lab.actInLesson', { lesson, action }).finally(() => {
+        setActing(false);
+        onAction();
+      });
+    });
     onAction();
   };
   const check = (): void => show(() => call('lab.checkLesson', { lesson }));
@@ -162,6 +171,7 @@ function Controls({ lesson, hasNextStep, onAction, onCompleted, onChoose }: Cont
       </div>
       <Trouble failure={failure} />
       <div class="stack lesson-result" role="status" ref={status}>
+        {isActing && isPaused && <p class="warn">{t.paused}</p>}
         {result !== null && 'action' in result && result.action !== 'nextStep' && (
           <p data-outcome={result.action}>{describe(result)}</p>
         )}

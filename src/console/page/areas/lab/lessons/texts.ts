@@ -21,6 +21,10 @@ export const t = texts({
     '开始课程会重置实验室并删除其中的数据。',
   ],
   check: ['Check', '检查'],
+  paused: [
+    'This step waits, because the time is paused. Press Run or Next message.',
+    '时间已暂停，这一步正在等待。请点击“继续运行”或“下一条消息”。',
+  ],
   notYet: ['Not yet.', '尚未完成。'],
   passed: ['Completed', '已完成'],
   next: ['Next lesson', '下一课'],

@@ -1,6 +1,7 @@
 import type { RefObject } from 'preact';
 import { getOrPut } from '../../../../../base/collections.ts';
 import { Text } from '../../../ui/text.tsx';
+import { useIsPaused } from '../time/frame.ts';
 import { History } from './history.ts';
 import { t } from './texts.ts';
 
@@ -22,6 +23,7 @@ interface Props {
 /** The prompt and the line being typed. It is a text area, so that pasted text keeps its line breaks. */
 export function CommandLine({ field, prompt, command, text, onText, onEnter, onKey }: Props) {
   const history = getOrPut(histories, command, () => new History());
+  const status = useIsPaused() ? t.paused : t.running;
   const onKeyDown = (event: KeyboardEvent & { currentTarget: HTMLTextAreaElement }) => {
     // An input method, as for Chinese, uses Enter and the arrows itself.
     if (event.isComposing || event.shiftKey || event.altKey || event.metaKey) return;
@@ -46,7 +48,7 @@ export function CommandLine({ field, prompt, command, text, onText, onEnter, onK
       <textarea
         ref={field}
         aria-label={t.input}
-        placeholder={prompt === '' ? t.running : ''}
+        placeholder={prompt === '' ? status : ''}
         rows={Math.min(MAX_ROWS, text.split('\n').length)}
         autocapitalize="off"
         autocomplete="off"

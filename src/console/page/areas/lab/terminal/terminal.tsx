@@ -10,6 +10,7 @@ import { useTerminal } from './use-terminal.ts';
 
 /** A reset, a lesson and another language mount the terminal again. */
 let wasOpen = false;
+let reportedSubject: string | undefined;
 
 /** The lab's terminal. `onSubject` is called when the shown tab's command is about something else than before. */
 export function LabTerminal({ onSubject }: { onSubject(subject: CommandSubject): void }) {
@@ -43,9 +44,12 @@ export function LabTerminal({ onSubject }: { onSubject(subject: CommandSubject):
   useLayoutEffect(() => {
     wasOpen = isOpen;
   }, [isOpen]);
+  const subject = JSON.stringify(view?.subject);
   useEffect(() => {
-    if (view?.subject) onSubject(view.subject);
-  }, [view?.subject?.system, view?.subject?.topic]);
+    if (view === undefined || subject === reportedSubject) return;
+    reportedSubject = subject;
+    if (view.subject !== null) onSubject(view.subject);
+  }, [subject]);
 
   return (
     <section class="card terminal" aria-label={t.terminal}>

@@ -13,6 +13,10 @@ export const t = texts({
   interrupt: ['Stops the running command', '停止正在运行的命令'],
   output: ['Terminal output', '终端输出'],
   input: ['Command line', '命令行'],
+  paused: [
+    'The command waits, because the time is paused. Press Run.',
+    '时间已暂停，命令正在等待。请点击“继续运行”。',
+  ],
   running: [
     "Running on the lab's clock. Ctrl-C stops the command.",
     '命令正按实验室的时钟运行。按 Ctrl-C 可停止。',
@@ -71,9 +75,9 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
   ],
   serverDown: [
     (address: string) =>
-      `No server is running at ${address}. Start it, reset the lab, or press Ctrl-C and use another server.`,
+      `No server is running at ${address}. Start it, reset the lab, or press Ctrl-C and use another server. In the lab, only the port selects a server.`,
     (address: string) =>
-      `${address} 上没有正在运行的服务器。请启动它、重置实验室，或按 Ctrl-C 后改用另一台。`,
+      `${address} 上没有正在运行的服务器。请启动它、重置实验室，或按 Ctrl-C 后改用另一台。在实验室中，只有端口决定连接哪台服务器。`,
   ],
   tooManyPartitions: [
     () => `In the lab, a topic can have at most ${MAX_PARTITIONS} partitions.`,

@@ -49,6 +49,19 @@ export function useOnMessage(callback: () => void): void {
   });
 }
 
+export function useIsPaused(): boolean {
+  const [isPaused, setPaused] = useState(false);
+  useEachFrame((frame) => setPaused(frame.isPaused));
+  return isPaused;
+}
+
+/** The time of the shown moment after a step back, and otherwise undefined. */
+export function useRewoundMs(): number | undefined {
+  const [rewoundMs, setRewoundMs] = useState<number>();
+  useEachFrame(({ nowMs }) => setRewoundMs(pageLab?.replay.status().isRewound ? nowMs : undefined));
+  return rewoundMs;
+}
+
 /** Renders the component whenever the status changes. Undefined in the live lab. */
 export function useReplayStatus(): ReplayStatus | undefined {
   const status = pageLab?.replay.status();

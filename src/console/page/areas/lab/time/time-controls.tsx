@@ -31,12 +31,17 @@ const t = texts({
   ],
 });
 
-/** Renders nothing in the live lab, whose outside clients run in real time. */
-export function TimeControls() {
-  return pageLab === undefined ? null : <Controls {...pageLab} />;
+interface Props {
+  /** The time of the chosen event, which the clock then shows. */
+  readonly eventMs: number | undefined;
 }
 
-function Controls({ simulation, replay }: PageLab) {
+/** Renders nothing in the live lab, whose outside clients run in real time. */
+export function TimeControls(props: Props) {
+  return pageLab === undefined ? null : <Controls {...pageLab} {...props} />;
+}
+
+function Controls({ simulation, replay, eventMs }: PageLab & Props) {
   const { isPaused, speed, currentSpeed, isAutomatic, showsHeartbeats } = simulation.frame();
   const [, setRendered] = useState('');
   const [hadMessage, setHadMessage] = useState(true);
@@ -90,7 +95,7 @@ function Controls({ simulation, replay }: PageLab) {
         />
         {t.automatic}
       </label>
-      <ClusterTime />
+      <ClusterTime eventMs={eventMs} />
       <label title={t.heartbeatsHint}>
         <input
           type="checkbox"
@@ -113,10 +118,10 @@ function speedText(speed: number): string {
 }
 
 /** Has milliseconds only while they are slow enough to read. */
-function ClusterTime() {
+function ClusterTime({ eventMs }: Props) {
   const [text, setText] = useState('');
   useEachFrame(({ nowMs, isPaused, currentSpeed }) => {
-    const [, timeOfDay = ''] = time(nowMs).split(' ');
+    const [, timeOfDay = ''] = time(eventMs ?? nowMs).split(' ');
     setText(isPaused || currentSpeed < 1 ? timeOfDay : timeOfDay.replace(/\..*/, ''));
   });
   return <time class="mono faint">{text}</time>;
