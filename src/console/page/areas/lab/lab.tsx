@@ -13,11 +13,11 @@ import { Sentence } from '../events/rows.tsx';
 import { t as events } from '../events/texts.ts';
 import { Timeline } from '../timeline/timeline.tsx';
 import { type Act, ActContext } from './common/act.ts';
+import { useOnMessage, useRewoundMs } from './common/frame.ts';
 import { t } from './common/texts.ts';
 import { Lessons } from './lessons/lessons.tsx';
 import { LabPictureView } from './picture/lab-picture.tsx';
 import { LabTerminal } from './terminal/terminal.tsx';
-import { useOnMessage, useRewoundMs } from './time/frame.ts';
 import { WithReplay } from './time/replay.tsx';
 import { TimeControls } from './time/time-controls.tsx';
 

@@ -13,7 +13,7 @@ import { call } from '../../../common/calls.ts';
 import { useAction } from '../../../common/hooks.ts';
 import { Trouble } from '../../../ui/notices.tsx';
 import { Text } from '../../../ui/text.tsx';
-import { useIsPaused } from '../time/frame.ts';
+import { useIsPaused } from '../common/frame.ts';
 import { type Explanation, explain } from './explanations.ts';
 import { ACTIONS, INSTRUCTIONS } from './instructions.ts';
 import { Introduction } from './introduction.tsx';

@@ -3,7 +3,7 @@ import type { LabMessage } from '../../../../api/lab-simulation.ts';
 import { Text } from '../../../ui/text.tsx';
 import { anchorOf, anchorsOf } from '../common/anchors.ts';
 import { candidateStyle } from '../common/candidate-style.ts';
-import { useFrame } from '../time/frame.ts';
+import { useFrame } from '../common/frame.ts';
 import { type Label, type Point, placed, type Route, routeOf, widthOf } from './geometry.ts';
 import { labelOf, t } from './labels.ts';
 

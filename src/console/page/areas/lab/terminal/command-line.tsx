@@ -1,7 +1,7 @@
 import type { RefObject } from 'preact';
 import { getOrPut } from '../../../../../base/collections.ts';
 import { Text } from '../../../ui/text.tsx';
-import { useIsPaused } from '../time/frame.ts';
+import { useIsPaused } from '../common/frame.ts';
 import { History } from './history.ts';
 import { t } from './texts.ts';
 

@@ -5,8 +5,8 @@ import { pageLab } from '../../../common/page-lab.ts';
 import type { View } from '../../../common/view.ts';
 import { change } from '../../events/place.ts';
 import { t as events } from '../../events/texts.ts';
+import { useEachFrame, useReplayStatus } from '../common/frame.ts';
 import { INSTRUCTIONS } from '../lessons/instructions.ts';
-import { useEachFrame, useReplayStatus } from './frame.ts';
 import { t } from './replay-texts.ts';
 
 /** Adds the progress and the notices of replays to the lab's page. The live lab has none. */

@@ -3,7 +3,7 @@ import { MAX_STEP_MS, type PageLab, SPEEDS } from '../../../../api/lab-simulatio
 import { texts } from '../../../common/language.ts';
 import { pageLab } from '../../../common/page-lab.ts';
 import { time } from '../../../ui/format.ts';
-import { useEachFrame } from './frame.ts';
+import { useEachFrame } from '../common/frame.ts';
 import { ShareButton } from './share.tsx';
 
 const t = texts({
