@@ -1,14 +1,12 @@
 /** The transforms that select, rename, add and nest fields, or rename their schema. */
 import { int, list, string } from '../../base/config-keys/config-def.ts';
 import { oneOfAnyCase } from '../../base/config-keys/validators.ts';
-import { shortened } from '../../base/text.ts';
 import { put } from '../../formats/common/definitions.ts';
 import { isNull, isStruct, member, type Struct, TIMESTAMP_SCHEMA } from '../converters/values.ts';
 import { required } from '../core/config.ts';
 import { DataError } from '../core/errors.ts';
 import { transform } from '../core/plugin.ts';
 import type { ConnectRecord, Field, Schema, SinkRecord } from '../core/record.ts';
-import { warningOnce } from '../core/warnings.ts';
 import {
   copyOf,
   fieldNamed,
@@ -157,9 +155,9 @@ export const InsertField = keyAndValue({
 
 export const Flatten = keyAndValue({
   name: 'Flatten',
-  config: { delimiter: string('.', { doc: 'Joins the names of nested fields.' }) },
-  create({ delimiter }, context) {
-    const warn = warningOnce(context);
+  config: { delimiter: string('.', { doc: 'Joins the names of nested fields.' }), ...REPLACE_NULL },
+  create({ delimiter, replaceNullWithDefault }, context) {
+    const replaceNull = nullReplacer(replaceNullWithDefault, context);
     const leaves = (schema: Schema, prefix: string): Field[] =>
       fieldsOf(schema).flatMap(({ name, schema: own }) => {
         const inherited = isStruct(schema.default) ? member(schema.default, name) : null;
@@ -175,14 +173,11 @@ export const Flatten = keyAndValue({
     const flat = perSchema((schema) => structLike(schema, leaves(schema, '')));
     const add = (result: Struct, prefix: string, schema: Schema | undefined, value: unknown): Struct => {
       const struct = isNull(value) ? undefined : objectOf(value);
-      const fields: readonly { name: string; schema?: Schema }[] =
+      const fields: readonly (Field | { name: string; schema?: undefined })[] =
         schema?.fields ?? Object.keys(struct ?? {}).map((name) => ({ name }));
-      for (const { name, schema: of } of fields) {
-        const item = struct === undefined ? null : (member(struct, name) ?? of?.default ?? null);
-        if (struct && of?.optional && !isNull(of.default) && isNull(member(struct, name)))
-          warn(
-            `Flatten gives the field ${shortened(prefix + name)} its default in place of null. To keep null, remove the default from the schema.`,
-          );
+      for (const field of fields) {
+        const { name, schema: of } = field;
+        const item = struct === undefined ? null : (member(struct, name) ?? (of ? replaceNull(field) : null));
         if (of === undefined ? isStruct(item) : of.type === 'struct')
           add(result, prefix + name + delimiter, of, item);
         else put(result, prefix + name, item);
