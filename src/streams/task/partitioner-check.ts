@@ -28,7 +28,7 @@ export function partitionerCheck(
     remaining = 0;
     warnOnce(
       log,
-      `keys of ${topic} are not in the partitions that the default partitioner chooses, so joins and aggregations with repartitioned records miss them: write the topic with that partitioner (murmur2_random in librdkafka), or repartition() its stream. For a table, use stream().repartition().toTable()`,
+      `keys of ${topic} are not in the partitions that the default partitioner chooses, so joins and aggregations with repartitioned records miss them: write the topic with that partitioner (murmur2_random in librdkafka), or repartition() its stream. For a table, use stream().repartition().toTable(). To follow the topic's partitioner instead, pass it to the other side's rekey() or repartition()`,
     );
   };
 }

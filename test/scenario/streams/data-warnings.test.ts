@@ -46,6 +46,36 @@ for (const [subject, isRekeyed, isDefault, count] of [
   });
 
 withBroker(
+  "a stream that is rekeyed with a table's own partitioner joins every key, without a warning",
+  async ({ env, admin, producer }) => {
+    await admin.createTopics(['left', 'right'].map((name) => ({ name, partitions: 3 })));
+    const keys = Array.from({ length: 20 }, (_, i) => `${i}`);
+    const partitionOf = (key: string | null) => Number(key) % 3;
+    await producer.sendMany(
+      keys.map((key) => ({ topic: 'right', key, value: 'r', partition: partitionOf(key) })),
+    );
+    await producer.sendMany(keys.map((key) => ({ topic: 'left', key, value: 'l' })));
+    const of = (name: string) => topic(name, { key: text, value: text });
+    const joined: (string | null)[] = [];
+    const joining = topology((from) => {
+      from
+        .stream(of('left'))
+        .rekey(({ key }) => key, { name: 'moved', key: text, partitioner: ({ key }) => partitionOf(key) })
+        .join(from.table(of('right')), () => 1)
+        .forEach(({ key }) => void joined.push(key));
+    });
+    const warnings: string[] = [];
+    const app = new Streams({ ...env, log: recordedLog(warnings) }, joining, {
+      ...CONNECTION,
+      applicationId: 'app',
+    });
+    await Promise.all([app.run(), app.caughtUp().then(() => app.stop())]);
+    assert.deepEqual(joined.sort(), keys.sort());
+    assert.doesNotMatch(warnings.join(), /partitioner/);
+  },
+);
+
+withBroker(
   'a consumer warns once of a default that skips or rounds data',
   async ({ env, admin, producer }) => {
     await admin.createTopics(['exact', 'rounded', 'empty'].map((name) => ({ name, partitions: 1 })));
