@@ -21,27 +21,37 @@ export async function checkLogDirectories(admin: Admin, brokerIds: readonly numb
   );
 }
 
-async function areAllFull(admin: Admin, brokerIds: readonly number[]): Promise<boolean> {
-  const resources = brokerIds.map(
-    (id) => ({ type: 'BROKER', name: String(id), keys: [DISK_FULL_KEY] }) as const,
+async function findFullBrokers(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
+  const areFull = await Promise.all(
+    brokerIds.map(async (id) => {
+      const resource = { type: 'BROKER', name: String(id), keys: [DISK_FULL_KEY] } as const;
+      const [config] = (await admin.describeConfigs([resource]).settled()).values();
+      const entries = config instanceof KafkaError ? [] : config?.entries;
+      return entries?.some(({ name, value }) => name === DISK_FULL_KEY && value === 'true');
+    }),
   );
-  const configs = await admin.describeConfigs(resources).settled();
-  return [...configs.values()].every(
-    (config) =>
-      !(config instanceof KafkaError) &&
-      config.entries.some(({ name, value }) => name === DISK_FULL_KEY && value === 'true'),
-  );
+  return brokerIds.filter((_, index) => areFull[index]);
 }
 
-/** Low space is a problem only if every broker says that it refuses producers. A cluster with one full disk may work. */
+/** The full brokers whose producers have no in-sync replica with room to move to. */
+async function findRefusingBrokers(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
+  const full = await findFullBrokers(admin, brokerIds);
+  if (full.length === 0 || full.length === brokerIds.length) return full;
+  return [...(await admin.listTopics()).values()]
+    .flatMap(({ partitions }) => partitions)
+    .flatMap(({ isr }) => (isr.every((id) => full.includes(id)) ? isr : []));
+}
+
+/** Low space is a problem only where it stops producers. A cluster with one full disk may work. */
 export async function checkDiskSpace(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
-  const found = await Promise.all(brokerIds.map((id) => findLowSpace(admin, id)));
-  const isFull = found.some((directories) => directories.length > 0) && (await areAllFull(admin, brokerIds));
-  return found.flatMap((directories, index) =>
-    directories.map((directory) => ({
+  const found = await Promise.all(brokerIds.map(async (id) => ({ id, low: await findLowSpace(admin, id) })));
+  if (found.every(({ low }) => low.length === 0)) return [];
+  const refusing = await findRefusingBrokers(admin, brokerIds);
+  return found.flatMap(({ id, low }) =>
+    low.map((directory) => ({
       check: 'brokers',
-      verdict: isFull ? 'problem' : 'warning',
-      message: `broker ${brokerIds[index]}: ${lowSpaceText(directory)}`,
+      verdict: refusing.includes(id) ? 'problem' : 'warning',
+      message: `broker ${id}: ${lowSpaceText(directory)}`,
       remedy:
         directory.reserveBytes >= directory.totalBytes
           ? `lower ${RESERVE_SETTING}, which reserves the whole volume`

@@ -126,12 +126,40 @@ it("a full disk acknowledges the retry of a stored batch, and keeps a new produc
     assert.deepEqual([await send(2n, 1), await send(2n, 0), await send(2n, 1)], [OVERTAKING, NONE, NONE]);
   }));
 
+it("a full disk does not queue a new producer's second batch, which could be appended alone when space returns", () =>
+  run(1, async ({ cluster, leave, produce }) => {
+    await produce();
+    await leave(RESERVE_BYTES - 1000);
+    const client = await cluster.connect(1);
+    const send = async (baseSequence: number) => {
+      const records = keyedBatch({ records: [['k', 'v']], producerId: 1n, baseSequence });
+      const topicData = [{ name: 'traces', partitionData: [{ index: 0, records }] }];
+      const { responses } = await client.call(Produce, 9, { acks: -1, timeoutMs: 2000, topicData });
+      return responses[0]?.partitionResponses[0]?.errorCode;
+    };
+    cluster.sim.network.setLink('client', 'broker-1', { minDelayMs: 5, maxDelayMs: 5 });
+    assert.deepEqual(await Promise.all([send(0), send(1)]), [
+      ErrorCode.KAFKA_STORAGE_ERROR,
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    ]);
+  }));
+
 it('the doctor only warns while another broker has room', () =>
   run(2, async ({ admin, leave }) => {
     await leave(RESERVE_BYTES - 1000, [1]);
     assert.deepEqual(
       (await checkDiskSpace(admin, [1, 2])).map(({ verdict }) => verdict),
       ['warning'],
+    );
+  }));
+
+it('the doctor fails if the only replica of a partition is on a full broker', () =>
+  run(2, async ({ cluster, admin, leave }) => {
+    await cluster.createTopic('single', [[1]]);
+    await leave(RESERVE_BYTES - 1000, [1]);
+    assert.deepEqual(
+      (await checkDiskSpace(admin, [1, 2])).map(({ verdict }) => verdict),
+      ['problem'],
     );
   }));
 

@@ -68,8 +68,14 @@ export class RefusedSequences {
     const epoch = readInt16(records, BatchField.producerEpoch);
     const key = `${connection.id} ${producerId} ${epoch} ${batch.partition} ${topicKey}`;
     const refused = refusals.get(key);
-    if (refused !== undefined && receivedMs < refused.untilMs && sequence > refused.sequence)
-      return isWritable && (refused.diskRefusals === undefined || refused.diskRefusals !== space?.refusals);
+    if (refused !== undefined && receivedMs < refused.untilMs && sequence > refused.sequence) {
+      // On a full disk, the earlier batch may still be queued, and space may return between the two appends.
+      const isEarlierRefused =
+        refused.diskRefusals === undefined ||
+        space?.isFull === true ||
+        refused.diskRefusals !== space?.refusals;
+      return isWritable && isEarlierRefused;
+    }
     refusals.delete(key);
     const diskRefusals = isWritable ? space?.refusals : undefined;
     if (mayBeRefused) this.remember(key, { sequence, untilMs: receivedMs + RETRY_WAIT_MS, diskRefusals });
