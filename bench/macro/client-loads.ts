@@ -5,7 +5,7 @@ import { installLoadPrograms } from './clients.ts';
 import { installConfluentClient } from './confluent-client.ts';
 import { Program } from './program.ts';
 import { compared } from './section.ts';
-import { type Figure, markdown, median, medianCell, type Samples, spreadCell } from './table.ts';
+import { comparison, type Figure, markdown, median, medianCell, type Samples, spreadCell } from './table.ts';
 import { createTopic, deleteTopic } from './topics.ts';
 import { type Job, type Load, type Run, type Side, sized } from './turns.ts';
 import { peakMegabytes } from './usage.ts';
@@ -89,9 +89,15 @@ function orderLoad(name: string, load: OrderLoad): Load<Client> {
   };
 }
 
-/** The rates of two of our sides over that of the fastest peer in the same turns. */
-function table(samples: Samples, figures: readonly Figure[], prefix: string): string {
-  const own = Object.keys(OWN).map((id) => prefix + id);
+/** Each of our clients beside the same client of the baseline. */
+function baselineTable(samples: Samples, figures: readonly Figure[]): string {
+  const ratios = Object.keys(OWN).map((id) => [id, `baseline ${id}`] as const);
+  return comparison(samples, figures, { sides: ratios.flat(), ratios });
+}
+
+/** The rates of our clients over that of the fastest peer in the same turns. */
+function table(samples: Samples, figures: readonly Figure[]): string {
+  const own = Object.keys(OWN);
   const rows = figures
     .filter(({ unit }) => unit !== 'MiB')
     .map((figure) => {
@@ -130,7 +136,7 @@ export const clientLoads = compared({
     orderLoad('Start a process and send one order', { kind: 'start' }),
   ),
   report: ({ samples, baseline }, figures) => ({
-    text: table(samples, figures, ''),
-    baseline: baseline && table(samples, figures, 'baseline '),
+    text: table(samples, figures),
+    baseline: baseline && baselineTable(samples, figures),
   }),
 });
