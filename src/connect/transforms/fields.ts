@@ -173,11 +173,12 @@ export const Flatten = keyAndValue({
     const flat = perSchema((schema) => structLike(schema, leaves(schema, '')));
     const add = (result: Struct, prefix: string, schema: Schema | undefined, value: unknown): Struct => {
       const struct = isNull(value) ? undefined : objectOf(value);
-      const fields: readonly (Field | { name: string; schema?: undefined })[] =
+      const fields: readonly { name: string; schema?: Schema }[] =
         schema?.fields ?? Object.keys(struct ?? {}).map((name) => ({ name }));
-      for (const field of fields) {
-        const { name, schema: of } = field;
-        const item = struct === undefined ? null : (member(struct, name) ?? (of ? replaceNull(field) : null));
+      for (const { name, schema: of } of fields) {
+        let item: unknown = null;
+        if (struct !== undefined)
+          item = member(struct, name) ?? (of ? replaceNull({ name: prefix + name, schema: of }) : null);
         if (of === undefined ? isStruct(item) : of.type === 'struct')
           add(result, prefix + name + delimiter, of, item);
         else put(result, prefix + name, item);

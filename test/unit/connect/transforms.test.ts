@@ -107,6 +107,18 @@ test('a transform warns once of a replaced null, unless the setting is explicit 
   }
 });
 
+test("Flatten's warning names the whole path of a field", async () => {
+  const city = { name: 'city', schema: { type: 'string', optional: true, default: 'Oslo' } } as const;
+  const billing = { name: 'billing', schema: { type: 'struct', fields: [city] } } as const;
+  const { transform, warnings } = await created('Flatten$Value', {});
+  transform({
+    topic: 't',
+    valueSchema: { type: 'struct', fields: [billing] },
+    value: { billing: { city: null } },
+  });
+  assert.match(warnings.join(), /the field billing\.city its default/);
+});
+
 test('ExtractNewRecordState warns of a dropped truncate event', async () => {
   const { apply, warnings } = await created('ExtractNewRecordState', {});
   assert.equal(apply({ op: 't', before: null, after: null, source: { connector: 'postgresql' } }), undefined);
