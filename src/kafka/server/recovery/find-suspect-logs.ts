@@ -5,7 +5,7 @@ import type { LogManager } from '../../log/log-manager.ts';
 import type { LeaderAndIsr } from '../../metadata/model.ts';
 import type { TopicStore } from '../../zk/topic-store.ts';
 import { MAX_IN_FLIGHT_REQUESTS } from '../../zk/zk-connection.ts';
-import type { BrokerLogs } from '../../zk/znodes/broker-logs.ts';
+import { type BrokerLogs, laterLossesOf } from '../../zk/znodes/broker-logs.ts';
 import { readAssignments } from '../startup/assignments.ts';
 
 /**
@@ -78,7 +78,7 @@ function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartit
   const hasAllLogDirs =
     logs.offlineLogDirs.length === 0 && current.length >= Math.max(loaded.length, stored?.logDirs ?? 0);
   const lost = new Set(stored?.lost);
-  const laterLosses = new Set(stored?.laterLosses);
+  const laterLosses = laterLossesOf(stored);
   const inDoubt = new Set(stored?.inDoubt);
   return (partition) => {
     const key = topicPartitionKey(partition);
@@ -94,7 +94,7 @@ function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartit
     if (shortened === 'truncated') return shortened;
     if (!current.includes(directory)) {
       const { brokerEpoch } = directory;
-      const isBack = brokerEpoch === stored?.epochBeforeLoss || laterLosses.has(`${key}@${brokerEpoch}`);
+      const isBack = brokerEpoch === (laterLosses.get(key) ?? stored?.epochBeforeLoss);
       if (lost.has(key)) return isBack ? 'returned' : 'older';
       return brokerEpoch < 0 ? 'moved' : 'older';
     }

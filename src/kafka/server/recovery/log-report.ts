@@ -10,7 +10,7 @@ import type { LeaderAndIsrPartition } from '../../metadata/controller-commands.t
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { LeaderAndIsr } from '../../metadata/model.ts';
 import type { ZkStores } from '../../zk/stores.ts';
-import type { BrokerLogs } from '../../zk/znodes/broker-logs.ts';
+import { type BrokerLogs, laterLossesOf } from '../../zk/znodes/broker-logs.ts';
 import { CAUSES, findSuspectLogs, type SuspectLog } from './find-suspect-logs.ts';
 
 const CHECK_INTERVAL_MS = 500;
@@ -202,9 +202,10 @@ export class LogReport {
     const { stored } = this;
     if (stored?.epochBeforeLoss === undefined || stored.hasUnlisted) return [];
     const earlier = new Set(stored.lost);
-    const entries = new Map(stored.laterLosses?.map((entry) => [entry.split('@')[0], entry]));
+    const epochs = laterLossesOf(stored);
     return lost
-      .flatMap((key) => (earlier.has(key) ? (entries.get(key) ?? []) : `${key}@${stored.brokerEpoch}`))
+      .filter((key) => !earlier.has(key) || epochs.has(key))
+      .map((key) => `${key}@${epochs.get(key) ?? stored.brokerEpoch}`)
       .slice(0, MAX_LATER_LOSSES);
   }
 

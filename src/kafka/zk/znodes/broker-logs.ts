@@ -26,6 +26,12 @@ export interface BrokerLogs {
   readonly laterLosses?: readonly string[];
 }
 
+/** The epoch of each entry of `laterLosses`, by its partition. */
+export function laterLossesOf(logs: BrokerLogs | null): Map<string, number> {
+  const entries = logs?.laterLosses?.map((entry) => entry.split('@'));
+  return new Map(entries?.map(([key = '', epoch]) => [key, Number(epoch)]));
+}
+
 export function encodeBrokerLogs(logs: BrokerLogs): Buffer {
   const { brokerEpoch, logDirs, lost, inDoubt, hasUnlisted, epochBeforeLoss, laterLosses } = logs;
   return encodeObject({

@@ -167,6 +167,16 @@ describe('at startup, a log', () => {
         { found: { brokerEpoch: 4 }, stored: { lost, epochBeforeLoss: 5 } },
         ['older'],
       ],
+      [
+        'has returned with a directory that was lost after another',
+        { found: { brokerEpoch: 6 }, stored: { lost, epochBeforeLoss: 5, laterLosses: ['t-0@6'] } },
+        ['returned'],
+      ],
+      [
+        'has not returned with a copy from the time when another directory was lost',
+        { found: { brokerEpoch: 5 }, stored: { lost, epochBeforeLoss: 5, laterLosses: ['t-0@6'] } },
+        ['older'],
+      ],
       ['stays lost after a restart', { stored: { lost } }, ['stillLost']],
       [
         'is truncated even if it was also moved',
