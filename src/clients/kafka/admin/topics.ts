@@ -271,6 +271,15 @@ function withCompactionRemedy(outcome: DeletedRecords | KafkaError): DeletedReco
   return new BrokerError(outcome.errorCode, outcome.subject, outcome.brokerMessage, reason);
 }
 
+/** A broker that has just started knows no brokers, and would report existing topics as missing. */
+function checkMetadata({ errorCode, brokers, topics }: Infer<typeof MetadataResponse>): void {
+  const what = 'metadata of the cluster';
+  throwIfError(errorCode, what);
+  if (brokers.length > 0 || topics.some(({ partitions }) => partitions.length > 0)) return;
+  const reason = 'the broker has no metadata yet: check that the cluster has a controller';
+  throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what, undefined, reason);
+}
+
 /** @internal */
 export function listTopics(
   call: AdminCall,
@@ -280,7 +289,7 @@ export function listTopics(
     const response = await call.request('any', METADATA, (version) =>
       version === 0 ? { topics: [] } : { topics: null },
     );
-    throwIfError(response.errorCode, 'metadata of the cluster');
+    checkMetadata(response);
     const listed = response.topics
       .filter(({ isInternal }) => includeInternal || !isInternal)
       .map(describedTopic);
@@ -305,7 +314,7 @@ export async function topicsOfMetadata(
     }),
     { min: byId ? 12 : 0 },
   );
-  throwIfError(response.errorCode, 'metadata of the cluster');
+  checkMetadata(response);
   return new Map(
     response.topics.map((topic) => {
       const key = byId ? topic.topicId : (topic.name ?? '');
