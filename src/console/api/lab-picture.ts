@@ -18,7 +18,13 @@ export type LabWait =
   | { readonly cause: 'leaderIsolated'; readonly broker: number }
   /** A replaced leader that does not know it. It delays only the clients that still use it. */
   | { readonly cause: 'oldLeader'; readonly broker: number }
-  | { readonly cause: 'minIsr'; readonly inSync: number; readonly required: number }
+  /** A `min.insync.replicas` above the number of replicas requires all of them. */
+  | {
+      readonly cause: 'minIsr';
+      readonly inSync: number;
+      readonly required: number;
+      readonly replicas: number;
+    }
   /** Failed followers that are still in the ISR. */
   | { readonly cause: 'followers'; readonly brokers: readonly number[] }
   /** The group's partition of `__consumer_offsets` waits, or is being loaded. */

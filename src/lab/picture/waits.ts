@@ -70,7 +70,12 @@ function waitsOfLeader(sources: WaitSources, state: PartitionState): LabWait[] {
   if (leadership === undefined) return [...waitsOfController(sources)];
   if (leadership.isUnderMinIsr)
     return [
-      { cause: 'minIsr', inSync: leadership.isr.size, required: leadership.effectiveMinIsr },
+      {
+        cause: 'minIsr',
+        inSync: leadership.isr.size,
+        required: leadership.effectiveMinIsr,
+        replicas: leadership.replicationFactor,
+      },
       ...waitsOfController(sources),
     ];
   const followers = sources.brokers.filter(

@@ -70,7 +70,7 @@ describe("the lab's picture, as one cluster loses more and more of its parts", (
     await skip();
     assert.deepEqual(
       orders().map(({ waits }) => waits),
-      Array(3).fill([{ cause: 'minIsr', inSync: 1, required: 2 }]),
+      Array(3).fill([{ cause: 'minIsr', inSync: 1, required: 2, replicas: 3 }]),
     );
     assert.deepEqual([producerCauses('all'), producerCauses(1)], [['minIsr'], []]);
   });

@@ -51,9 +51,10 @@ export const t = texts({
   noLeader: ['no leader', '没有 Leader'],
   oldLeader: ['old leader', '旧 Leader'],
   legend: [
-    'A box is a record. Equal keys have the same color. The number below a box is its offset. The ISR lists the replicas that are in sync.',
-    '每个方块是一条消息，键相同则颜色相同，下方数字是偏移量。ISR 是保持同步的副本列表。',
+    'A box is a record. Equal keys have the same color. The ISR lists the replicas that are in sync.',
+    '每个方块是一条消息，键相同则颜色相同。ISR 是保持同步的副本列表。',
   ],
+  offsetLegend: ['The number below a box is its offset.', '方块下方的数字是偏移量。'],
   offset: [(n: number) => `offset ${n}`, (n: number) => `偏移量 ${n}`],
   content: [
     (key: string, value: string) => `key ${key} · value ${value}`,

@@ -45,10 +45,10 @@ const sentences = texts<{ [Of in Cause]: [Sentence<Of>, Sentence<Of>] }>({
     ({ broker }) => `发往旧 Leader（Broker ${broker}）的请求会一直等到超时。`,
   ],
   minIsr: [
-    ({ inSync, required }) =>
-      `Too few replicas are in sync: the ISR has ${inSync}, but min.insync.replicas requires ${required}.`,
-    ({ inSync, required }) =>
-      `同步副本不足，无法提交：现有 ${inSync} 个，而 min.insync.replicas 要求 ${required} 个。`,
+    ({ inSync, required, replicas }) =>
+      `Too few replicas are in sync: the ISR has ${inSync}, but min.insync.replicas requires ${required === replicas ? 'all ' : ''}${required}.`,
+    ({ inSync, required, replicas }) =>
+      `同步副本不足，无法提交：现有 ${inSync} 个，而 min.insync.replicas 要求${required === replicas ? '全部' : ''} ${required} 个。`,
   ],
   followers: [
     ({ brokers }) =>

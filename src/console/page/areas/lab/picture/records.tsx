@@ -70,7 +70,9 @@ export function Legend({ hasSegments }: { hasSegments: boolean }) {
   const states = hasSegments ? (['deleted', 'compacted'] as const) : (['uncommitted', 'truncated'] as const);
   return (
     <p class="row lab-legend">
-      <span>{t.legend}</span>
+      <span>
+        {t.legend} <span class="lab-offset-legend">{t.offsetLegend}</span>
+      </span>
       {(['committed', ...states] as const).map((state) => (
         <span key={state}>
           <i class="lab-record" data-record={state} /> {t[state]}
