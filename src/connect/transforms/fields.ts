@@ -1,12 +1,14 @@
 /** The transforms that select, rename, add and nest fields, or rename their schema. */
-import { int, list, string } from '../../base/config-keys/config-def.ts';
+import { bool, int, list, string } from '../../base/config-keys/config-def.ts';
 import { oneOfAnyCase } from '../../base/config-keys/validators.ts';
+import { shortened } from '../../base/text.ts';
 import { put } from '../../formats/common/definitions.ts';
 import { isNull, isStruct, member, type Struct, TIMESTAMP_SCHEMA } from '../converters/values.ts';
 import { required } from '../core/config.ts';
 import { DataError } from '../core/errors.ts';
 import { transform } from '../core/plugin.ts';
 import type { ConnectRecord, Field, Schema, SinkRecord } from '../core/record.ts';
+import { warningOnce } from '../core/warnings.ts';
 import {
   copyOf,
   fieldNamed,
@@ -155,9 +157,14 @@ export const InsertField = keyAndValue({
 
 export const Flatten = keyAndValue({
   name: 'Flatten',
-  config: { delimiter: string('.', { doc: 'Joins the names of nested fields.' }), ...REPLACE_NULL },
-  create({ delimiter, replaceNullWithDefault }, context) {
-    const replaceNull = nullReplacer(replaceNullWithDefault, context);
+  config: {
+    delimiter: string('.', { doc: 'Joins the names of nested fields.' }),
+    'replace.null.with.default': bool(false, {
+      doc: "As in Apache's Flatten, a field's default always replaces null. true accepts that without a warning.",
+    }),
+  },
+  create({ delimiter, replaceNullWithDefault: isAccepted }, context) {
+    const warn = warningOnce(context);
     const leaves = (schema: Schema, prefix: string): Field[] =>
       fieldsOf(schema).flatMap(({ name, schema: own }) => {
         const inherited = isStruct(schema.default) ? member(schema.default, name) : null;
@@ -176,9 +183,11 @@ export const Flatten = keyAndValue({
       const fields: readonly { name: string; schema?: Schema }[] =
         schema?.fields ?? Object.keys(struct ?? {}).map((name) => ({ name }));
       for (const { name, schema: of } of fields) {
-        let item: unknown = null;
-        if (struct !== undefined)
-          item = member(struct, name) ?? (of ? replaceNull({ name: prefix + name, schema: of }) : null);
+        const item = struct === undefined ? null : (member(struct, name) ?? of?.default ?? null);
+        if (!isAccepted && struct && of?.optional && !isNull(of.default) && isNull(member(struct, name)))
+          warn(
+            `Flatten gives the field ${shortened(prefix + name)} its default in place of null, even with replace.null.with.default=false. To keep null, remove the default from the schema. To accept this, set that key to true.`,
+          );
         if (of === undefined ? isStruct(item) : of.type === 'struct')
           add(result, prefix + name + delimiter, of, item);
         else put(result, prefix + name, item);

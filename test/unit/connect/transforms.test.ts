@@ -99,7 +99,7 @@ test('a transform warns once of a replaced null, unless the setting is explicit 
     ['Cast', { spec: 'a:string' }, { a: 'true' }, 1],
     ['Flatten', {}, { a: true }, 1],
     ['Flatten', { 'replace.null.with.default': 'true' }, { a: true }, 0],
-    ['Flatten', { 'replace.null.with.default': 'false' }, { a: null }, 0],
+    ['Flatten', { 'replace.null.with.default': 'false' }, { a: true }, 1],
   ] as const) {
     const { transform, warnings } = await created(`${type}$Value`, settings);
     const apply = () => transform({ topic: 't', valueSchema, value: { a: null } })?.value;
