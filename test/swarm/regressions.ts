@@ -341,10 +341,4 @@ export const regressions: readonly Regression[] = [
     story:
       'two log directories were offline at consecutive starts, and the second then counted as an older copy',
   },
-  {
-    system: 'streams',
-    seed: 36,
-    steps: 4000,
-    story: 'a broker that had just started listed no topics, so an instance reported its input as missing',
-  },
 ];

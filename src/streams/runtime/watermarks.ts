@@ -64,7 +64,8 @@ interface Limit {
   readonly stall: string;
 }
 
-const MIN_INTERVAL_MS = 20;
+/** With a shorter interval, results come sooner, but more of the live records that are out of order are late. */
+const MIN_INTERVAL_MS = 25;
 /** A lookup asks for the offsets of all tasks, so a large application does fewer. */
 const INTERVAL_PER_TASK_MS = 0.25;
 const MAX_INTERVAL_MS = 500;
