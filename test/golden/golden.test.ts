@@ -5,9 +5,13 @@ import { DRAWN_ROOT, GOLDEN_ROOT, GoldenDirectory } from '../support/golden-chec
 import { RUNS_ALL_SEEDS } from '../support/seeds.ts';
 import { goldenChecks } from './checks/index.ts';
 
+/** The dumps of damaged copies of one data directory, which decode mostly the same transactions and znodes. */
+const REPEATED_DUMPS = /^zookeeper\/datadirs\/(?:corrupt|empty|no-snapshot|torn|truncated).*\.jsonl\.gz$/;
+
 function checkAll(directory: GoldenDirectory): void {
   for (const path of directory.paths()) {
     if (!goldenChecks.some((check) => check.matches(path))) continue;
+    if (!RUNS_ALL_SEEDS && REPEATED_DUMPS.test(path)) continue;
     test(path, async () => {
       const result = await checkFile(directory.file(path), goldenChecks);
       assert(result !== undefined, `no check applies to ${path}`);

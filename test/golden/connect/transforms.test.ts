@@ -8,6 +8,7 @@ import { ConfigError } from '../../../src/base/config-keys/config-error.ts';
 import { DataError } from '../../../src/connect/core/errors.ts';
 import { configured, converterOf, plugins } from '../../support/connect/conversion-plugins.ts';
 import { repositoryPath } from '../../support/paths.ts';
+import { RUNS_ALL_SEEDS, sweepEvery } from '../../support/seeds.ts';
 
 interface Result {
   error?: string;
@@ -180,7 +181,7 @@ test('transforms and JsonConverter differ from Apache Kafka 4.3 only for the lis
   assert.equal(lines.length, 3000);
   const counts = new Map<string, number>();
   const unexplained: string[] = [];
-  for (const line of lines) {
+  for (const line of sweepEvery(3, lines)) {
     const one: Case = JSON.parse(line);
     const ours = await run(one).catch((error): Result => {
       if (error instanceof DataError || error instanceof ConfigError) return { error: error.message };
@@ -192,5 +193,6 @@ test('transforms and JsonConverter differ from Apache Kafka 4.3 only for the lis
     else counts.set(known.reason, (counts.get(known.reason) ?? 0) + 1);
   }
   assert.deepEqual(unexplained, []);
-  assert.deepEqual(counts, new Map(DIFFERENCES.map(({ reason, count }) => [reason, count])));
+  if (RUNS_ALL_SEEDS)
+    assert.deepEqual(counts, new Map(DIFFERENCES.map(({ reason, count }) => [reason, count])));
 });

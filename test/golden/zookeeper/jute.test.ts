@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { ByteReader } from '../../../src/base/byte-reader.ts';
 import { MalformedError } from '../../../src/base/malformed-error.ts';
 import { goldenJson, goldenLines } from '../../support/golden.ts';
+import { sweep } from '../../support/seeds.ts';
 import { fits, type Json, widened } from '../../support/zookeeper/jute-json.ts';
 import { juteRecord } from '../checks/jute.ts';
 
@@ -35,7 +36,7 @@ describe("Apache's jute vectors", () => {
 
     it(`are malformed when truncated anywhere: ${name}`, () => {
       const type = widened(juteRecord(name));
-      for (const { hex } of own) {
+      for (const { hex } of sweep(own, 2)) {
         const bytes = Buffer.from(hex, 'hex');
         for (let end = 0; end < bytes.length; end++) {
           assert.throws(() => type.read(new ByteReader(bytes, 0, end)), MalformedError);

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { Site } from '../../compat/comparison/files/site.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../support/kafka/lose-log.ts';
+import { sweep } from '../../support/seeds.ts';
 
 const FOLDER = '/kafka/orders-0';
 const segment = (offset: number) => `${String(offset).padStart(20, '0')}.log`;
@@ -36,11 +37,14 @@ async function assertLeadsWithAll(site: Site, unreadable: number) {
   assert.equal(await site.countUnreadable(), unreadable);
 }
 
-for (const [lost, names, offsets] of [
-  ['its oldest segments', [segment(0), segment(1)], '0 to 1'],
-  ['its oldest segments and leader epochs', [segment(0), segment(1), 'leader-epoch-checkpoint'], '0 to 1'],
-  ['middle segments', [segment(1), segment(3)], '1 to 1, 3 to 3'],
-] satisfies [string, string[], string][]) {
+for (const [lost, names, offsets] of sweep(
+  [
+    ['its oldest segments and leader epochs', [segment(0), segment(1), 'leader-epoch-checkpoint'], '0 to 1'],
+    ['middle segments', [segment(1), segment(3)], '1 to 1, 3 to 3'],
+    ['its oldest segments', [segment(0), segment(1)], '0 to 1'],
+  ] satisfies [string, string[], string][],
+  2,
+)) {
   describe(`a replica without ${lost}`, () => {
     it('fetches them before it leads', () =>
       withOrders([1, 2, 3], async (site, cluster) => {

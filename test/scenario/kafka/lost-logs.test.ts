@@ -7,6 +7,7 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { LOG_LOSSES, type LogLoss, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
+import { sweep } from '../../support/seeds.ts';
 import { batchesOnDisk } from '../../swarm/kafka/cluster/convergence.ts';
 
 const LEDGER = { topic: 'ledger', partition: 0 };
@@ -68,7 +69,7 @@ async function start(cluster: ClusterSimulation, ...ids: number[]) {
 }
 
 describe('the last in-sync replica, after it has lost its log', () => {
-  for (const loss of LOG_LOSSES) {
+  for (const loss of sweep(LOG_LOSSES)) {
     it(`does not lead after ${loss}, even when restarted, and an unclean election takes the longest log`, () =>
       new ClusterSimulation(1).run(3, async (cluster) => {
         await loseLastReplica(cluster, loss);

@@ -20,18 +20,21 @@ const CELL: StreamsCell = {
 const run = (changes: Partial<StreamsCell>) => observe({ ...CELL, ...changes }, { ...streams, ...serdes }, 1);
 
 describe('one instance', () => {
-  for (const changes of [
-    { position: 'direct' },
-    { position: 'after merge and a call' },
-    { position: 'after rekey and a lookup', arrival: 'burst' },
-    { operator: 'suppress with a time limit', position: 'after two rekeys', arrival: 'long backlog' },
-    {
-      operator: 'window store',
-      position: 'after rekey',
-      partitions: 'three with a quiet one',
-      arrival: 'live',
-    },
-  ] as const)
+  for (const changes of sweep(
+    [
+      { position: 'direct' },
+      { position: 'after rekey and a lookup', arrival: 'burst' },
+      { position: 'after merge and a call' },
+      { operator: 'suppress with a time limit', position: 'after two rekeys', arrival: 'long backlog' },
+      {
+        operator: 'window store',
+        position: 'after rekey',
+        partitions: 'three with a quiet one',
+        arrival: 'live',
+      },
+    ] as const,
+    2,
+  ))
     it(`gives each key the results of testStreams in their order (${cellName(changes)})`, async () => {
       const { wrongKeys, late } = await run(changes);
       assert.deepEqual({ wrongKeys, late }, { wrongKeys: 0, late: 0 });

@@ -95,7 +95,7 @@ describe('the watermark behind a repartition topic', () => {
     for (const { host } of both) host.kill();
   });
 
-  for (const idleTimeoutMs of [undefined, 1000])
+  for (const idleTimeoutMs of sweep([1000, undefined]))
     withBroker(
       `waits for the tasks of a killed instance, with idleTimeoutMs ${idleTimeoutMs}`,
       async (setup) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { sweepSize } from '../../support/seeds.ts';
 import { type Call, findNonLinearizable, isLinearization, type SequentialModel } from '../linearizability.ts';
 
 type Input = { write: number } | 'read';
@@ -80,7 +81,7 @@ describe('the linearizability check', () => {
   }
 
   it('handles a long history of overlapping calls', () => {
-    const calls = Array.from({ length: 30_000 }, (_, at) => write(at, at, at + 2.5));
+    const calls = Array.from({ length: sweepSize(30_000, 5000) }, (_, at) => write(at, at, at + 2.5));
     assert.equal(findNonLinearizable(register, calls), undefined);
     assert.notEqual(findNonLinearizable(register, [...calls, read(7, 40_000, 40_001)]), undefined);
   });

@@ -134,7 +134,7 @@ const CHANGES: Record<string, (field: FieldModel, message: MessageModel, model: 
   'a field of an option': (field) => Object.assign(field, { min: field.min + 1 }),
 };
 
-for (const seed of sweep(seedRange(1, 25), 4))
+for (const seed of sweep(seedRange(1, 25)))
   test(`every spelling of a Protobuf schema has one id, and no other schema has it (seed ${seed})`, async () => {
     const random = new SimRandom(seed);
     const model = generate(random);

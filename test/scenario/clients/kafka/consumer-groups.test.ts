@@ -26,7 +26,7 @@ const twice = (group: ConsumerGroup): string[] =>
   [...group.seen].filter(([, count]) => count > 1).map(([value]) => value);
 
 describe('a group of consumers', () => {
-  for (const assignor of sweep(['sticky', 'cooperative-sticky', 'range', 'roundrobin'] as const, 2)) {
+  for (const assignor of sweep(['sticky', 'cooperative-sticky', 'range', 'roundrobin'] as const)) {
     it(`reassigns the partitions as members join and leave (${assignor})`, async () => {
       await tell(21, { partitionAssignors: [assignor] }, async (group) => {
         group.join('a');
@@ -292,7 +292,7 @@ const TROUBLES: Readonly<Record<string, (group: ConsumerGroup) => Promise<void>>
 
 describe('every record is read, whatever happens to the group', () => {
   const assignors = ['range', 'cooperative-sticky'] as const;
-  for (const [index, [name, trouble]] of Object.entries(TROUBLES).entries()) {
+  for (const [index, [name, trouble]] of sweep(Object.entries(TROUBLES), 2).entries()) {
     // The quick tests alternate between the eager and the cooperative protocol.
     for (const assignor of sweep(index % 2 === 0 ? assignors : assignors.toReversed())) {
       for (const seed of sweep([31, 32])) {

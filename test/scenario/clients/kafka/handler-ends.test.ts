@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../../../src/clients/kafka/common/kafka-error.ts';
 import type { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import { sweep } from '../../../support/seeds.ts';
 import { HandlerWorld, PUT_ASIDE } from './handler-world.ts';
 
 const copy = ({ value }: { value: string | null }) => ({ topic: 'out', value });
@@ -32,12 +33,15 @@ describe('a transform', () => {
       assert.equal(await world.committed(), 1);
     }));
 
-  for (const [code, retriable] of [
-    ['DISCONNECTED', true],
-    ['TIMED_OUT', false],
-    ['CLOSED', false],
-    ['REBALANCE_IN_PROGRESS', false],
-  ] as const) {
+  for (const [code, retriable] of sweep(
+    [
+      ['DISCONNECTED', true],
+      ['TIMED_OUT', false],
+      ['CLOSED', false],
+      ['REBALANCE_IN_PROGRESS', false],
+    ] as const,
+    2,
+  )) {
     it(`counts ${code} of another client that its handler uses as an attempt`, () =>
       HandlerWorld.tell(async (world) => {
         await world.send(['bad', 'good']);

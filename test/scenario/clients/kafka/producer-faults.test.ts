@@ -129,7 +129,7 @@ async function sendNumbers(
 }
 
 describe('an idempotent producer', () => {
-  for (const trouble of troubles) {
+  for (const trouble of sweep(troubles)) {
     for (const { seed, maxPauseMs } of LOADS) {
       it(`writes every record once and in order in spite of ${trouble.name} (seed ${seed})`, async () => {
         const servers = new ClusterSimulation(seed, {

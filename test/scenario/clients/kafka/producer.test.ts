@@ -20,6 +20,7 @@ import { BrokerSimulation } from '../../../support/kafka/broker-simulation.ts';
 import { Fetch } from '../../../support/kafka/pairs.ts';
 import { readPartition } from '../../../support/kafka/read-partition.ts';
 import { ScriptedBrokers } from '../../../support/kafka/scripted-brokers.ts';
+import { sweep } from '../../../support/seeds.ts';
 
 const SETTINGS = { 'offsets.topic.replication.factor': '1', 'offsets.topic.num.partitions': '2' };
 const SERVERS = { bootstrapServers: 'broker:9092' };
@@ -98,7 +99,7 @@ describe('a producer', () => {
     });
   });
 
-  for (const compression of ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const) {
+  for (const compression of sweep(['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const, 2)) {
     it(`keeps the order of calls over many batches (${compression})`, async () => {
       await tell(async ({ env, read }) => {
         const count = 2000;

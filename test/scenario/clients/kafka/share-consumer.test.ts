@@ -422,7 +422,7 @@ describe('groups of the new protocols on a broker that serves classic ones alone
   });
 });
 
-const SEEDS = sweep([1, 2, 3]);
+const SEEDS = sweep([1, 2, 3], 0);
 const RECORDS = 63;
 
 describe('share consumers on a broker that fails', () => {

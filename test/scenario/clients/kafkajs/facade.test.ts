@@ -19,7 +19,7 @@ const ON_TWO = [
   [2, 1],
   [1, 2],
 ];
-const SEEDS = sweep(seedRange(1, 8), 2);
+const SEEDS = sweep(seedRange(1, 8));
 
 /** Two brokers, one producer, and consumers of one group, written for kafkajs, each on a host of its own. */
 class Application {

@@ -126,7 +126,7 @@ function check(log: UnifiedLog, model: Model, what: string): void {
 }
 
 describe('compaction and crashes', () => {
-  for (const end of ['crash', 'kill'] as const) {
+  for (const end of sweep(['crash', 'kill'] as const)) {
     it(`never loses the last record of a key (${end})`, async () => {
       let cleaned = 0;
       for (const seed of SEEDS) {

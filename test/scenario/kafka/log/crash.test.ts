@@ -145,7 +145,7 @@ function checkRecovered(log: UnifiedLog, model: Model, seed: number): void {
 }
 
 describe('log after a crash', () => {
-  for (const end of ['crash', 'kill'] as const) {
+  for (const end of sweep(['crash', 'kill'] as const)) {
     it(`keeps a prefix of what was appended, and all that was flushed (${end})`, async () => {
       for (const seed of SEEDS) {
         const sim = new Simulation({ seed });

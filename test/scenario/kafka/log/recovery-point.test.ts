@@ -76,7 +76,7 @@ async function run(sim: Simulation, seed: number): Promise<void> {
 }
 
 it('the recovery point passes only synced bytes, whatever happens to a log during its flushes', async () => {
-  for (const seed of sweep(seedRange(1, 60), 4)) {
+  for (const seed of sweep(seedRange(1, 60), 2)) {
     const sim = new Simulation({ seed });
     await sim.run(() => run(sim, seed));
   }

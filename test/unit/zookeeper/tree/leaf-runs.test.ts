@@ -94,7 +94,7 @@ describe('runs of leaves in a snapshot', () => {
     const [first, second] = [whole.indexOf('/1') - 4, whole.indexOf('/2') - 4];
     // The quick tests damage each byte of one node.
     for (const at of sweep(seedRange(first, whole.length - 1), second - first)) {
-      for (const byte of [0, 0x2f, 0x30, 0xff]) {
+      for (const byte of sweep([0xff, 0x2f, 0, 0x30], 2)) {
         const bytes = Buffer.from(whole).fill(byte, at, at + 1);
         assert.deepEqual(await loaded(new DataTree(), bytes), await loaded(new WithoutRuns(), bytes));
       }
