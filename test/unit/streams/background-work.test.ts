@@ -129,13 +129,13 @@ describe('the watermarks of an instance', () => {
     const areCurrent = watermarks.refresh();
     assert.equal(areCurrent(), false);
     waits.push(await lookUp());
-    assert.deepEqual([waits, areCurrent()], [[0, 20, 40, 80, 20, 0], true]);
+    assert.deepEqual([waits, areCurrent()], [[0, 25, 50, 100, 25, 0], true]);
   });
 
   it('pass a task that makes no progress for watermarkTimeoutMs', async () => {
     const { clock, warnings, watermark, lookUp } = reading();
     for (let count = 0; count < 20 && watermark.time < 100; count++) await lookUp();
-    assert.deepEqual([clock.now, warnings.length], [2620, 1]);
+    assert.deepEqual([clock.now, warnings.length], [2775, 1]);
   });
 
   it('are confirmed a second later while input is unread, if they advance between records', async () => {
