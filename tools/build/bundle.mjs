@@ -85,8 +85,6 @@ const assembledPrograms = {
   },
 };
 
-// Runs beside the other bundles, on the bundler's threads.
-const bundlingLab = bundleLab(INSTALLED, [assembledPrograms]);
 // Uses the API, because the command prints a line for each file.
 const { output } = await build({
   input: Object.fromEntries([
@@ -157,6 +155,7 @@ const sheets = ['styles', 'areas'].flatMap((folder) =>
 writeFileSync('dist/page/page.css', sheets.join('\n'));
 for (const name of ['index.html', 'icon.svg']) cpSync(`${PAGE}/${name}`, `dist/page/${name}`);
 
-const lab = await bundlingLab;
+// Beside the other bundles, this one would raise the peak memory by a third.
+const lab = await bundleLab(INSTALLED, [assembledPrograms]);
 writeLabFile(lab);
 writeFileSync('dist/THIRD-PARTY-LICENSES.txt', licensesOf([...output, ...page.output, lab]));
