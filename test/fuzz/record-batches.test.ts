@@ -9,9 +9,10 @@ import { downConvert } from '../../src/wire/kafka/records/convert.ts';
 import { readBatch } from '../../src/wire/kafka/records/records.ts';
 import { atOnce } from '../support/at-once.ts';
 import { repositoryPath } from '../support/paths.ts';
+import { sweepSize } from '../support/seeds.ts';
 
 const SEED = 20_240_611;
-const ROUNDS = 6;
+const ROUNDS = sweepSize(6, 2);
 const LIMIT_BYTES = 4 * 1024 * 1024;
 
 /** A small seeded generator (mulberry32), so that a failure comes back. */

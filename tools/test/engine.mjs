@@ -1,5 +1,9 @@
-// V8's flags for test processes on Node 20. Import this before any test.
+// Tunes the engine for test processes. Import this before any test.
+import { Buffer } from 'node:buffer';
 import { setFlagsFromString } from 'node:v8';
+
+// The global is a getter, which the engine calls on every use. The bundles avoid it too.
+Object.defineProperty(globalThis, 'Buffer', { value: Buffer, writable: true });
 
 if (process.versions.v8.startsWith('11.')) {
   // Tests run a lot of code a few thousand times each. Node 20 sends all of it to its optimizing compiler, which

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { goldenLines } from '../../support/golden.ts';
+import { sweep } from '../../support/seeds.ts';
 import { create, withServer } from '../../support/zookeeper/zk-simulation.ts';
 
 /** Frames that clients sent to Apache's server, as input for mutation. */
@@ -34,7 +35,7 @@ const ROUNDS = 60;
 
 describe('a ZooKeeper server with hostile clients', () => {
   it('closes their connections at worst, serves the others, and logs what it can replay', async () => {
-    for (const seed of [1, 2, 3]) {
+    for (const seed of sweep([1, 2, 3])) {
       const options = { seed, extendedTypesEnabled: true, enforceQuota: true, fourLetterWhitelist: ['*'] };
       await withServer(options, async (zk, server) => {
         const { random } = zk.sim;
