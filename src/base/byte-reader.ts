@@ -22,7 +22,7 @@ export class ByteReader {
   #memory: ArrayBufferLike | undefined;
   #memoryOffset = 0;
 
-  constructor(buffer: Buffer, offset = 0, end = buffer.length) {
+  constructor(buffer: Buffer, offset = 0, end: number = buffer.length) {
     this.buffer = buffer;
     this.offset = offset;
     this.end = Math.min(end, buffer.length);

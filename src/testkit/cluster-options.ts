@@ -48,7 +48,7 @@ export interface CloseOptions {
   readonly linger?: Duration;
 }
 
-export const CLUSTER_OPTIONS = [
+export const CLUSTER_OPTIONS: string[] = [
   ...LAYOUT_OPTIONS,
   'firstBrokerId',
   'security',

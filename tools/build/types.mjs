@@ -2,55 +2,62 @@
 // All others, the schemas of Kafka's messages above all, would only slow their compilers down.
 //
 //   node tools/build/types.mjs [DIR]     into another directory
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { annotatedDeclarations, inferredDeclarations } from './emit-declarations.mjs';
 import { forgetBuild } from './state.mjs';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TYPES = resolve(process.argv[2] ?? join(ROOT, 'dist/types'));
-const EMITTED = `${TYPES}-emitted`;
 const RELATIVE_IMPORT = /(\bfrom\s*|\bimport\s*\(?\s*)(['"])(\.{1,2}\/[^'"]+)\.ts\2/g;
 
-if (TYPES === join(ROOT, 'dist/types')) forgetBuild('declarations');
-rmSync(EMITTED, { recursive: true, force: true });
-rmSync(TYPES, { recursive: true, force: true });
-const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-// Checking the types is left to the part `modules`. It takes twice as long as emitting them.
-// With several threads, each would resolve the shared types again.
-const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--singleThreaded', '--outDir', EMITTED];
-const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' });
-if (status !== 0) process.exit(1);
+/** By the path of their source below `src`. */
+const declarations = new Map();
 
+/** Adds the declarations of these files and of all that they reach. Returns the files for which `emit` has none. */
+function collect(files, emit) {
+  const reached = new Set(files);
+  const missing = [];
+  for (const file of reached) {
+    if (declarations.has(file)) continue;
+    // The declarations have `.ts` in their imports, which stands for a source that users do not have.
+    const text = emit(file)?.replace(RELATIVE_IMPORT, (_, before, quote, path) => {
+      reached.add(join(dirname(file), `${path}.ts`));
+      return `${before}${quote}${path}.js${quote}`;
+    });
+    if (text === undefined) missing.push(file);
+    else declarations.set(file, text);
+  }
+  return missing;
+}
+
+function write(file, extension, text) {
+  const target = join(TYPES, file.replace(/\.ts$/, extension));
+  mkdirSync(dirname(target), { recursive: true });
+  writeFileSync(target, text);
+}
+
+if (TYPES === join(ROOT, 'dist/types')) forgetBuild('declarations');
+rmSync(TYPES, { recursive: true, force: true });
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const entries = Object.values(exports)
   .filter((entry) => entry.types !== undefined)
-  .map((entry) => join(EMITTED, relative('dist/types', entry.types)));
-// Users' compilers include Node's types only on request.
-for (const entry of entries)
-  writeFileSync(entry, `/// <reference types="node" />\n${readFileSync(entry, 'utf8')}`);
-const waiting = [...entries];
-const seen = new Set();
-for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
-  if (seen.has(file)) continue;
-  seen.add(file);
-  // The compiler leaves `.ts` in declarations, which stands for a source that users do not have.
-  const text = readFileSync(file, 'utf8').replace(RELATIVE_IMPORT, (_, before, quote, path) => {
-    waiting.push(join(dirname(file), `${path}.d.ts`));
-    return `${before}${quote}${path}.js${quote}`;
-  });
-  const target = join(TYPES, relative(EMITTED, file));
-  mkdirSync(dirname(target), { recursive: true });
-  writeFileSync(target, text);
+  .map((entry) => relative('dist/types', entry.types).replace(/\.d\.ts$/, '.ts'));
+const unannotated = collect(entries, annotatedDeclarations);
+const inferred = inferredDeclarations(unannotated);
+const [missing] = collect(unannotated, (file) => inferred.get(file));
+if (missing !== undefined) throw new Error(`the compiler emitted no declarations for src/${missing}`);
+
+for (const [file, text] of declarations) {
+  // Users' compilers include Node's types only on request.
+  write(file, '.d.ts', entries.includes(file) ? `/// <reference types="node" />\n${text}` : text);
 }
 // Like the code, the declarations are CommonJS, and those of the ES modules export them again.
 writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');
 for (const entry of entries) {
-  const from = `from './${basename(entry, '.d.ts')}.js';\n`;
+  const from = `from './${basename(entry, '.ts')}.js';\n`;
   // The only default export, that of the kafkajs replacement, is an object with all named exports.
-  const hasDefault = /^export default /m.test(readFileSync(entry, 'utf8'));
-  const text = `export * ${from}${hasDefault ? `export * as default ${from}` : ''}`;
-  writeFileSync(join(TYPES, relative(EMITTED, entry)).replace(/\.ts$/, '.mts'), text);
+  const hasDefault = /^export default /m.test(declarations.get(entry));
+  write(entry, '.d.mts', `export * ${from}${hasDefault ? `export * as default ${from}` : ''}`);
 }
-rmSync(EMITTED, { recursive: true });

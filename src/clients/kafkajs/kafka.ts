@@ -33,6 +33,7 @@ const FACTORY = Symbol('factory');
  * configuration.
  */
 export class CompatKafka {
+  /** @internal */
   private readonly [FACTORY]: ClientFactory;
 
   /** Throws a KafkaJSNonRetriableError for an invalid configuration. */

@@ -10,6 +10,7 @@ import { CompatKafka } from './kafka.ts';
 import { jsonLines } from './logger.ts';
 import type { KafkaConfig } from './types/common.ts';
 import type { PartitionAssigner } from './types/consumer.ts';
+import type { ICustomPartitioner } from './types/producer.ts';
 
 export { CompressionCodecs } from './codecs.ts';
 export { AssignerProtocol } from './common/assigner-protocol.ts';
@@ -45,7 +46,11 @@ export class Kafka extends CompatKafka {
   }
 }
 
-export const Partitioners = createPartitioners(nodeRandom);
+export const Partitioners: {
+  DefaultPartitioner: ICustomPartitioner;
+  LegacyPartitioner: ICustomPartitioner;
+  JavaCompatiblePartitioner: ICustomPartitioner;
+} = createPartitioners(nodeRandom);
 
 export const PartitionAssigners: {
   roundRobin: PartitionAssigner;

@@ -47,7 +47,7 @@ const DEFAULTS = {
   timeoutMs: 10_000,
   retries: 2,
   retryBackoffMs: 200,
-  maxResponseBytes: 8 << 20,
+  maxResponseBytes: 8_388_608,
   cacheSize: 1000,
   latestTtlMs: 60_000,
   failureTtlMs: 5000,
@@ -86,7 +86,8 @@ export interface Settings extends Readonly<typeof DEFAULTS> {
   readonly ignoredRules: readonly string[];
 }
 
-export const invalid = (text: string) => new SchemaRegistryError('INVALID_ARGUMENT', text);
+export const invalid = (text: string): SchemaRegistryError =>
+  new SchemaRegistryError('INVALID_ARGUMENT', text);
 
 export const fitsHeader = (value: unknown): value is string =>
   typeof value === 'string' && /^[ -~]+$/.test(value);

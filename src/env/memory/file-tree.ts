@@ -146,7 +146,7 @@ export class FileTree<F extends TreeFile> {
   }
 
   /** Copies the tree. Files are shared unless `copyOf` copies them. */
-  clone(copyOf = (file: F) => file): FileTree<F> {
+  clone(copyOf: (file: F) => F = (file) => file): FileTree<F> {
     const copy = new FileTree<F>();
     copyEntries(this.root, copy.root, copyOf);
     return copy;

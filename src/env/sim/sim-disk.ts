@@ -115,11 +115,11 @@ export class SimDisk {
   /** Matches the names that cannot be created. */
   invalidNames: RegExp | undefined;
   readonly otherPrograms: OtherPrograms;
-  tree = new FileTree<SimFile>();
-  readonly locks = new Map<string, LockHolder>();
+  tree: FileTree<SimFile> = new FileTree();
+  readonly locks: Map<string, LockHolder> = new Map();
   powerLosses = 0;
   /** The names that are sure to survive a power loss. */
-  durableTree = new FileTree<SimFile>();
+  durableTree: FileTree<SimFile> = new FileTree();
   private journal: NameChange[] = [];
   private readonly random: SimRandom;
   private plannedCrash: PlannedCrash | undefined;

@@ -116,7 +116,7 @@ export class SimNetwork {
     fullBytes: 256 * 1024,
     silentPowerLoss: false,
   };
-  readonly hosts = new Map<string, SimMachine>();
+  readonly hosts: Map<string, SimMachine> = new Map();
   private readonly listeners = new Set<SimListener>();
   /** The last ephemeral port that each host assigned. */
   private readonly lastPorts = new Map<SimMachine, number>();

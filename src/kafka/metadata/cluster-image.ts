@@ -33,7 +33,7 @@ export interface ImageChange {
  * sharing the unchanged parts.
  */
 export class ClusterImage {
-  static readonly empty = new ClusterImage({
+  static readonly empty: ClusterImage = new ClusterImage({
     controllerId: null,
     controllerEpoch: 0,
     brokers: new Map(),

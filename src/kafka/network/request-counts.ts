@@ -99,7 +99,7 @@ const VERSIONS = 32;
 /** Statistics for one request type. */
 export class RequestKind {
   readonly name: string;
-  readonly byVersion = new Float64Array(VERSIONS);
+  readonly byVersion: Float64Array<ArrayBuffer> = new Float64Array(VERSIONS);
   readonly errors: ErrorCounts = { none: 0, others: new Map() };
   readonly errorCounters: ErrorCounter[] = [];
   /** Requests remaining until the next sample. */
@@ -171,9 +171,9 @@ export class RequestCounts {
   slowRequests = 0;
   /** `streamkeeper.slow.request.ms` */
   slowMs = -1;
-  readonly connections = new Set<ServedConnection>();
+  readonly connections: Set<ServedConnection> = new Set();
   /** By listener. */
-  readonly accepted = new Map<string, { count: number }>();
+  readonly accepted: Map<string, { count: number }> = new Map();
   private readonly env: Pick<Env, 'clock'>;
   private readonly slowLog: RefusalLog;
   /** Whether a metrics endpoint exists. Without one, timings are not recorded. */

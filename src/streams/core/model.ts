@@ -4,10 +4,12 @@ import type { InternalSerde } from './state-serdes.ts';
 import type { StoreSpec } from './store.ts';
 import type { AnySerde } from './topic.ts';
 
-/** Returns the event time of a deserialized record, whose `timestamp` is the one stored in Kafka. */
+/**
+ * Returns the event time of a deserialized record, whose `timestamp` is the one stored in Kafka. `partitionTime` is
+ * the highest timestamp extracted from the partition so far, or -1.
+ */
 export type TimestampExtractor<K = unknown, V = unknown> = (
   record: StreamRecord<K, V>,
-  /** The highest timestamp extracted from the partition so far, or -1. */
   partitionTime: number,
 ) => number;
 

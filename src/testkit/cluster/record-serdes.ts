@@ -7,6 +7,7 @@ import {
   isAsyncSerializer,
   type Serializer,
 } from '../../clients/kafka/common/serde.ts';
+import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
 import { shown } from '../common/notation.ts';
 import { bytesOf, type DecodedRecord, type NewRecord, type TestRecord, withRaw } from './records.ts';
 
@@ -41,7 +42,11 @@ export function checkSerdes(options: Serializers | Deserializers<unknown, unknow
 }
 
 /** Returns a record for a producer of bytes. */
-export async function serialized(topic: string, record: NewRecord, serializers: Serializers) {
+export async function serialized(
+  topic: string,
+  record: NewRecord,
+  serializers: Serializers,
+): Promise<ProducerRecord<Uint8Array, Uint8Array>> {
   const { addedHeaders = [], ...fields } = record;
   // An asynchronous serializer may change this list.
   const headers = Object.entries(record.headers ?? {}).map(([key, value]) => ({ key, value }));

@@ -66,7 +66,7 @@ const MAX_ZOOKEEPERS = 9;
 const MAX_PARTITIONS = 10_000;
 
 /** Settings that users cannot override, because the test kit manages addresses and directories. */
-export const OWN_BROKER_KEYS =
+export const OWN_BROKER_KEYS: RegExp =
   /^(?:(?:advertised\.)?listeners|broker\.id|log\.dirs?|zookeeper\.connect|inter\.broker\.listener\.name|listener\.security\.protocol\.map)$/;
 const OWN_ZOOKEEPER_KEYS = /^(?:(?:secureC|c)lientPort(?:Address)?|data(?:Log)?Dir|server\.\d+)$/;
 

@@ -38,7 +38,7 @@ export class Waiting {
     env: Pick<Env, 'clock' | 'timers'>,
     timeoutMs: number,
     recentEvents?: () => readonly string[],
-    notation = JAVASCRIPT,
+    notation: Notation = JAVASCRIPT,
   ) {
     this.notation = notation;
     this.recentEvents = recentEvents;

@@ -46,7 +46,7 @@ export class LiveFault implements Fault {
   readonly #holds = new Set<(ending: Ending) => void>();
   readonly #waiters = new Set<() => void>();
 
-  constructor(host: FaultHost, description: string, limit = Number.POSITIVE_INFINITY) {
+  constructor(host: FaultHost, description: string, limit: number = Number.POSITIVE_INFINITY) {
     this.#host = host;
     this.#description = description;
     this.#limit = limit;

@@ -54,7 +54,7 @@ export function subjectOf(
   outer: Subject,
   names: Names,
   item: unknown,
-  at = requestField,
+  at: typeof requestField = requestField,
 ): Subject {
   const subject: Record<string, unknown> = { ...outer };
   for (const [name, place] of Object.entries(names)) {

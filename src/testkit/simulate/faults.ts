@@ -69,7 +69,7 @@ export class Paths {
     return () => count(-1);
   }
 
-  delay(name: string, maxDelayMs = this.network.conditions.maxDelayMs): void {
+  delay(name: string, maxDelayMs: number = this.network.conditions.maxDelayMs): void {
     for (const [from, to] of this.of(name, 'both')) this.network.setLink(from, to, { maxDelayMs });
   }
 

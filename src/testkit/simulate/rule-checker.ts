@@ -15,7 +15,7 @@ type Checks = (readonly [name: string, check: Check])[];
 /** Checks the rules of one run. */
 export class RuleChecker {
   /** The lists of the built-in rules, by rule name. */
-  readonly evidence = new Map<string, Evidence>();
+  readonly evidence: Map<string, Evidence> = new Map();
   private readonly always: Checks = [];
   private readonly eventually: Checks = [];
 

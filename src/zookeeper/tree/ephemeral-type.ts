@@ -2,10 +2,10 @@
 export type EphemeralKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
 /** The owner that marks a container: Long.MIN_VALUE. */
-export const CONTAINER_OWNER = -(1n << 63n);
+export const CONTAINER_OWNER: bigint = -(1n << 63n);
 
 /** Largest TTL, in milliseconds: 40 bits, about 34 years. */
-export const MAX_TTL_MS = 2 ** 40 - 1;
+export const MAX_TTL_MS: number = 2 ** 40 - 1;
 
 /** Maximum server id with extended types. Session ids of server 255 would look like TTL markers. */
 export const MAX_EXTENDED_SERVER_ID = 0xfe;

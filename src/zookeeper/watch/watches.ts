@@ -28,8 +28,8 @@ type WatchLists = Pick<SetWatches2, 'dataWatches' | 'existWatches' | 'childWatch
  * watches are in both tables. Recursive ones are only in the first, so that they fire once per change.
  */
 export class Watches<W extends Watcher> implements TreeListener {
-  readonly data = new WatchTable<W>();
-  readonly children = new WatchTable<W>();
+  readonly data: WatchTable<W> = new WatchTable();
+  readonly children: WatchTable<W> = new WatchTable();
   /** Called with the number of watchers notified, for events that have any. */
   onFired: ((type: EventType, watchers: number) => void) | undefined;
   /** Called for each watcher of an event. */

@@ -38,7 +38,7 @@ export interface NewLeader extends TopicPartition {
 
 /** An immutable snapshot of the brokers, the controller and the requested topics. */
 export class ClusterMetadata {
-  static readonly EMPTY = new ClusterMetadata(null, -1, new Map(), new Map(), new Map());
+  static readonly EMPTY: ClusterMetadata = new ClusterMetadata(null, -1, new Map(), new Map(), new Map());
 
   readonly clusterId: string | null;
   /** -1 if there is no controller. */

@@ -108,7 +108,7 @@ interface AuthEntry extends Auth {
  * requests fail with CONNECTIONLOSS. Requests made while connecting wait for the result of the attempt.
  */
 export class Session {
-  readonly watches = new Watches();
+  readonly watches: Watches = new Watches();
   private readonly env: Env;
   // Fields that hold secrets are `#private`, which hides them from `util.inspect`.
   readonly #options: SessionOptions;

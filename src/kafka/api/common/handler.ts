@@ -48,11 +48,11 @@ export interface RequestContext {
 }
 
 /** Handler result: the client expects no response (acks=0). */
-export const noResponse = Symbol('no response');
+export const noResponse: unique symbol = Symbol('no response');
 /**
  * Handler result: close the connection without a response. This is how an acks=0 error reaches the client.
  */
-export const closeConnection = Symbol('close connection');
+export const closeConnection: unique symbol = Symbol('close connection');
 
 export type HandlerResult<R> = R | typeof noResponse | typeof closeConnection;
 

@@ -293,7 +293,7 @@ export function decrementSequence(sequence: number, decrement: number): number {
  * Returns the batch at `start`, or undefined if it extends past `end`; a partial batch at the end of a buffer
  * is normal. Throws {@link CorruptBatchError} for an invalid size or magic.
  */
-export function batchAt(buffer: Buffer, start: number, end = buffer.length): RecordBatch | undefined {
+export function batchAt(buffer: Buffer, start: number, end: number = buffer.length): RecordBatch | undefined {
   const left = end - start;
   if (left < LOG_OVERHEAD) return undefined;
   const length = readInt32(buffer, start + BatchField.length);
@@ -324,7 +324,11 @@ export function batchesOf(buffer: Buffer): RecordBatch[] {
 }
 
 /** All whole batches in order; see {@link batchAt} for a partial last one and for errors. */
-export function* batchesIn(buffer: Buffer, start = 0, end = buffer.length): Generator<RecordBatch, void> {
+export function* batchesIn(
+  buffer: Buffer,
+  start = 0,
+  end: number = buffer.length,
+): Generator<RecordBatch, void> {
   for (;;) {
     const batch = batchAt(buffer, start, end);
     if (batch === undefined) return;

@@ -98,9 +98,9 @@ export class AssignedPartition implements TopicPartition {
   fetchedAtMs = 0;
   wantedSinceMs: number | undefined;
   /** When a fetch last succeeded, with or without records. On the monotonic clock. */
-  respondedAtMs = Number.NEGATIVE_INFINITY;
+  respondedAtMs: number = Number.NEGATIVE_INFINITY;
   /** When the broker sent that response at the latest. After a pause of this process, it can be much earlier. */
-  endKnownAtMs = Number.NEGATIVE_INFINITY;
+  endKnownAtMs: number = Number.NEGATIVE_INFINITY;
   /** Whether the partition is in the fetcher's delivery queue. */
   inLine = false;
   /** The read replica that the leader has named, and when that choice expires (KIP-392). */

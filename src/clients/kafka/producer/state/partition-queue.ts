@@ -6,7 +6,7 @@ export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly batches: ProducerBatch[] = [];
-  readonly sequences = new PartitionSequences();
+  readonly sequences: PartitionSequences = new PartitionSequences();
   /** The number of batches in flight. */
   inFlight = 0;
   /** The size before compression of the last batch that was sent. The next one starts with a buffer for as much. */

@@ -14,7 +14,7 @@ export class PartitionSequences {
   /** The base sequence of the next new batch. */
   next = 0;
   /** The sequence of the last acknowledged record; -1 if there is none in this epoch. */
-  lastAcked = NO_SEQUENCE;
+  lastAcked: number = NO_SEQUENCE;
   lastAckedOffset = -1;
   /**
    * Whether a failed batch may have left a sequence gap. If so, no new batch is sent until all batches in
