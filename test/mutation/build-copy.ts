@@ -26,8 +26,7 @@ export class BuildCopy {
     for (const name of readdirSync(ROOT)) {
       if (name !== 'dist') symlinkSync(join(ROOT, name), join(this.root, name));
     }
-    const filter = (path: string): boolean => !path.endsWith('.map');
-    cpSync(join(ROOT, 'dist'), join(this.root, 'dist'), { recursive: true, filter });
+    cpSync(join(ROOT, 'dist'), join(this.root, 'dist'), { recursive: true });
   }
 
   /** The compiled module of a source file, such as `src/base/bytes.ts`. */

@@ -8,9 +8,9 @@ import { fileURLToPath } from 'node:url';
 import { isolatedDeclarationSync } from 'rolldown/experimental';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The bundler drops such a comment, which may be the only description of an error code. */
+/** The bundler drops a comment on a union member, which may be the only description of an error code. */
 const DOCUMENTED_UNION_MEMBER = /\*\/\s*\| /;
-/** The compiler omits it: a user's version of the base class may lack the member. */
+/** The compiler omits the `override` modifier: a user's version of the base class may lack the member. */
 const OVERRIDE = /^(\s+)override /gm;
 
 /** The bundler's declarations of a file below `src`. Undefined if it needs the compiler, mostly to infer a type. */
