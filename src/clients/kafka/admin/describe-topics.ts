@@ -10,7 +10,7 @@ import { type AdminCall, type Outcomes, selfKeyed } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 import type { PartitionDescription, TopicDescription } from './topic-description.ts';
-import { type TopicSelection, topicsOfMetadata } from './topics.ts';
+import { isUnknownTopic, type TopicSelection, topicsOfMetadata } from './topics.ts';
 
 export interface DescribeTopicsOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
@@ -39,13 +39,20 @@ export function describeTopics(
   return call.toAny(selfKeyed(selection), async (_, open) => {
     const names = [...open.keys()].sort();
     try {
-      return await describePaged(call, names, partitionsPerPage);
+      const described = await describePaged(call, names, partitionsPerPage);
+      if (!mayLackMetadata([...described.values()])) return described;
     } catch (error) {
       if (!isKafkaError(error, 'UNSUPPORTED')) throw error;
-      const requested = names.map((name) => ({ name }));
-      return topicsOfMetadata(call, requested, includeAuthorizedOperations);
     }
+    const requested = names.map((name) => ({ name }));
+    return topicsOfMetadata(call, requested, includeAuthorizedOperations);
   });
+}
+
+/** Only a Metadata response shows whether the topics are missing, or the broker has just started. */
+function mayLackMetadata(outcomes: readonly (TopicDescription | KafkaError)[]): boolean {
+  const errors = outcomes.filter((outcome) => outcome instanceof BrokerError);
+  return errors.length === outcomes.length && errors.some(({ errorCode }) => isUnknownTopic(errorCode));
 }
 
 async function describePaged(

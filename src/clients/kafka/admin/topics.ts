@@ -271,11 +271,18 @@ function withCompactionRemedy(outcome: DeletedRecords | KafkaError): DeletedReco
   return new BrokerError(outcome.errorCode, outcome.subject, outcome.brokerMessage, reason);
 }
 
+/** @internal */
+export function isUnknownTopic(errorCode: number): boolean {
+  return errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || errorCode === ErrorCode.UNKNOWN_TOPIC_ID;
+}
+
 /** A broker that has just started knows no brokers, and would report existing topics as missing. */
 function checkMetadata({ errorCode, brokers, topics }: Infer<typeof MetadataResponse>): void {
   const what = 'metadata of the cluster';
   throwIfError(errorCode, what);
   if (brokers.length > 0 || topics.some(({ partitions }) => partitions.length > 0)) return;
+  // Apache's response to a refused request lists no brokers either, and has the reason on each topic.
+  if (topics.length > 0 && !topics.some((topic) => isUnknownTopic(topic.errorCode))) return;
   const reason = 'the broker has no metadata yet: check that the cluster has a controller';
   throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what, undefined, reason);
 }
