@@ -1,11 +1,12 @@
+import { describeClusterWithTopics } from '../../clients/kafka/admin/cluster-topics.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { EXIT, type SubcommandContext } from './subcommand.ts';
 
 export async function describeCluster(context: SubcommandContext<ConnectionFlags>): Promise<number> {
   const { output, signal } = context;
   await using admin = connectAdmin(context);
-  const { clusterId, controllerId, brokers } = await admin.describeCluster({ signal });
-  const topics = await admin.listTopics({ includeInternal: true, signal });
+  const cluster = await describeClusterWithTopics(admin, { includeInternal: true, signal });
+  const { clusterId, controllerId, brokers, topics } = cluster;
   const partitions = [...topics.values()].flatMap((topic) => topic.partitions);
   const shown = brokers.map(({ id, host, port, rack }) => ({
     id,

@@ -355,3 +355,25 @@ it('a redrive that is stopped, or whose console closes, sends each record once a
       assert.deepEqual([(await read(false)).scanned, (await read(true)).scanned], [6 + count, 6 + count]);
     },
   ));
+
+it('the overview and the picture report immediately that a broker has not heard from a controller', () => {
+  const cluster = new ClusterSimulation(1);
+  return cluster.run(1, async () => {
+    const resumeController = cluster.host(1).suspend();
+    const started = cluster.startBroker(2);
+    await cluster.sim.advance(500);
+    const { env, call, close, admin, producer } = stageOn(cluster, { bootstrapServers: 'broker-2:9092' });
+    const beganMs = env.clock.monotonicMs();
+    const [overview, picture, throughput] = await Promise.all([
+      call('overview', {}),
+      call('picture', {}),
+      call('throughput', {}),
+    ]);
+    assert.ok(env.clock.monotonicMs() - beganMs < 1000);
+    assert.deepEqual([overview.controllerId, overview.brokers, picture.controllerId], [null, [], null]);
+    assert.deepEqual([picture.failures, throughput.failure], [[], null]);
+    resumeController();
+    await started;
+    await Promise.all([close(), admin.close(), producer.close()]);
+  });
+});

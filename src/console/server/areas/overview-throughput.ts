@@ -1,4 +1,5 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import { describeClusterWithTopics } from '../../../clients/kafka/admin/cluster-topics.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
@@ -69,10 +70,7 @@ export class ThroughputSampler {
   }
 
   private async sample(admin: Admin, signal: AbortSignal): Promise<Sample> {
-    const [{ brokers }, topics] = await Promise.all([
-      admin.describeCluster({ signal }),
-      admin.listTopics({ signal }),
-    ]);
+    const { brokers, topics } = await describeClusterWithTopics(admin, { signal });
     const led = [...topics].flatMap(([topic, { partitions }]) =>
       partitions.flatMap(({ partition, leader }) =>
         leader < 0 ? [] : [{ topic, partition, leader, at: 'latest' as const }],

@@ -1,5 +1,6 @@
 import { addressOf } from '../../../base/address.ts';
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
+import { describeClusterWithTopics } from '../../../clients/kafka/admin/cluster-topics.ts';
 import { findLowSpace } from '../../../clients/kafka/admin/low-space.ts';
 import { problemOf } from '../../../clients/kafka/admin/partition-problem.ts';
 import type {
@@ -34,9 +35,8 @@ export function overviewHandlers(deps: AreaDependencies): Handlers<typeof overvi
 }
 
 async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> {
-  const [{ clusterId, controllerId, brokers }, topics, raft] = await Promise.all([
-    admin.describeCluster({ signal }),
-    admin.listTopics({ includeInternal: true, signal }),
+  const [{ clusterId, controllerId, brokers, topics }, raft] = await Promise.all([
+    describeClusterWithTopics(admin, { includeInternal: true, signal }),
     raftOf(admin, signal),
   ]);
   const [leaders, copies] = [new Map<number, number>(), new Map<number, number>()];

@@ -1,4 +1,5 @@
 import { addressOf } from '../../../../base/address.ts';
+import { describeClusterWithTopics } from '../../../../clients/kafka/admin/cluster-topics.ts';
 import type { TopicDescription } from '../../../../clients/kafka/admin/topic-description.ts';
 import type { Failure } from '../../../api/call.ts';
 import { byText } from '../../../api/lists.ts';
@@ -84,11 +85,9 @@ export class Brokers {
   private async readMetadata(): Promise<Metadata> {
     const { env, clusters } = this.deps;
     const { admin } = clusters.monitor();
-    const [{ brokers, controllerId }, listed] = await Promise.all([
-      admin.describeCluster(),
-      admin.listTopics({ includeInternal: true }),
-    ]);
-    const topics = [...listed.values()].sort((a, b) => byText(a.name, b.name));
+    const cluster = await describeClusterWithTopics(admin, { includeInternal: true });
+    const { brokers, controllerId } = cluster;
+    const topics = [...cluster.topics.values()].sort((a, b) => byText(a.name, b.name));
     const partitions = topics.flatMap((topic) => topic.partitions);
     const loads = new Map<number, { leaders: number; replicas: number }>();
     for (const { leader, replicas } of partitions)
