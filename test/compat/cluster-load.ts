@@ -132,7 +132,14 @@ export class ClusterLoad {
   async finish(): Promise<string> {
     const { cluster, topic, daemon } = this;
     cluster.workspace.file(`load-${topic}/stop`, '');
-    await daemon.shows(/^done: /m, 180_000);
+    await daemon.shows(/^done: /m, 180_000).catch(async (cause: unknown) => {
+      // An Apache leader can refuse a retried batch forever after a leader change (KAFKA-9199). Ours must not.
+      const leaders = (await cluster.partitions(topic)).map(
+        ({ partition, leader }) =>
+          `${topic}-${partition}: ${leader < 0 ? 'none' : cluster.broker(leader).kind}`,
+      );
+      throw new Error(`the load has not ended. The leaders are ${leaders.join(', ')}`, { cause });
+    });
     await this.abort();
     await cluster.inSync();
     return this.check(this.access);
