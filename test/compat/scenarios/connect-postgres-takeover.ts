@@ -110,8 +110,11 @@ async function takeOver(
     await arrival(worker, 'c5');
     await postgres.query('INSERT INTO items VALUES (6)');
     await arrival(worker, 'c6');
-    // Release 4's publication lists its tables, so without the trigger a new table joins late.
-    const update = predecessor === 'release 4' && mode === 'all_tables' ? [] : ['u5'];
+    // Since release 4, the publication lists its tables. Without the trigger a new table joins late, and its
+    // snapshot omits a row that is as it was inserted.
+    const joinsLate =
+      mode === 'all_tables' && !hasTrigger && !['release 3', 'Debezium'].includes(predecessor);
+    const update = joinsLate ? [] : ['u5'];
     assert.deepEqual(events, ['r1', 'c2', 'c3', 'u2', 'c4', 'c5', ...update, 'd2', 'c6'], mode);
     assert.deepEqual(await triggers(), installed);
     if (!hasTrigger || mode !== 'all_tables') return;
