@@ -9,6 +9,7 @@ const COMMITS = {
   4: 'eb2454e1',
   5: '1d7b80a0',
   6: '12f25f8e',
+  7: 'd90167d2',
 } as const;
 
 export type Release = keyof typeof COMMITS;
