@@ -54,6 +54,8 @@ export class ReusedZlib {
    * more byte shows that the limit is exceeded, which throws {@link DecompressionLimitError}.
    */
   process(input: Buffer, output: Buffer, limitBytes: number): number {
+    // To a used stream, an empty write can be the end of the previous input: Node 26 writes no zstd frame for it.
+    if (input.length === 0) this.close();
     const capacityBytes = limitBytes + 1;
     this.stream ??= this.open();
     const { _handle: handle, _writeState: unused } = this.stream;

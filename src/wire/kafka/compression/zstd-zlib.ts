@@ -47,7 +47,7 @@ class ZlibContexts implements ZstdContexts {
       reuse(() => api.createZstdDecompress({ params: { [MAX_WINDOW_PARAMETER]: MAX_REUSED_WINDOW_LOG } })),
       api.zstdCompressSync,
     );
-    for (const sample of [Buffer.alloc(100, 'first'), Buffer.alloc(200, 'second')]) {
+    for (const sample of [Buffer.alloc(100, 'first'), Buffer.alloc(200, 'second'), Buffer.alloc(0)]) {
       if (!this.compress(sample, 1)?.equals(api.zstdCompressSync(sample, levelOptions(1))))
         throw new Error('a reused stream gave a wrong result');
     }
