@@ -2,11 +2,15 @@ import { readInt32 } from './big-endian.ts';
 import { type Int64, readBigInt64, readInt64, toInt64 } from './int64.ts';
 import { MalformedError } from './malformed-error.ts';
 
-/** The class of the buffers that `subarray` returns. */
-const BufferView: new (memory: ArrayBufferLike, offset: number, length: number) => Buffer = Reflect.get(
-  Buffer,
-  Symbol.species,
-);
+type ViewClass = new (memory: ArrayBufferLike, offset: number, length: number) => Buffer;
+
+/** The class of the buffers that `subarray` returns, if the runtime exposes it. Node does not document that. */
+function findViewClass(): ViewClass | undefined {
+  const species: ViewClass | undefined = Reflect.get(Buffer, Symbol.species);
+  return species !== (Buffer as unknown) && species?.prototype === Buffer.prototype ? species : undefined;
+}
+
+const BufferView: ViewClass | undefined = findViewClass();
 
 /**
  * Reads big-endian primitives from a buffer without copying. Every read checks its bounds and throws
@@ -161,6 +165,7 @@ export class ByteReader {
   /** A view of the next `length` bytes; shares memory with the source. */
   bytes(length: number): Buffer {
     const at = this.take(length);
+    if (BufferView === undefined) return this.buffer.subarray(at, at + length);
     if (this.#memory === undefined) {
       this.#memory = this.buffer.buffer;
       this.#memoryOffset = this.buffer.byteOffset;

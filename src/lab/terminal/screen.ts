@@ -62,12 +62,16 @@ export class Screen {
   }
 
   private print(kind: 'input' | 'output' | 'error', lines: readonly string[]): void {
-    // Each is copied, because a substring keeps the whole record in memory.
     for (const line of lines.slice(-MAX_LINES))
-      this.add({ kind, text: structuredClone(shortened(line, MAX_LINE_CHARACTERS)) });
+      this.add({ kind, text: copyOf(shortened(line, MAX_LINE_CHARACTERS)) });
   }
 
   private add(content: TerminalContent): void {
     if (this.lines.push({ ...content, id: this.nextId() }) > MAX_LINES) this.lines.shift();
   }
+}
+
+/** A substring keeps its whole source in memory. A string that is decoded from bytes cannot refer to another. */
+function copyOf(text: string): string {
+  return Buffer.from(text, 'utf16le').toString('utf16le');
 }
