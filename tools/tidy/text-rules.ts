@@ -20,6 +20,14 @@ const PACKAGE_RULES: readonly Rule[] = [
 ];
 const PACKAGE_FILE = /^src\/(?!console\/page\/|base\/realm\.ts$)/;
 
+/** Applied to code in which strings are blank. A call's arguments may contain two levels of parentheses. */
+const LOCALE_RULE: Rule = {
+  pattern:
+    /\.localeCompare\((?:[^(),]|\((?:[^()]|\([^()]*\))*\))*(?:,\s*)?(?:\)|undefined)|(?:\.toLocale|\bIntl\.)\w+\(\s*(?:\)|undefined)/g,
+  problem: "uses the machine's locale",
+  remedy: "Pass a locale, such as 'en'",
+};
+
 const TEXT_RULES: readonly Rule[] = [
   {
     pattern:
@@ -41,10 +49,11 @@ function apply(rules: readonly Rule[], path: string, text: string): Finding[] {
   );
 }
 
-/** Comments that disable a check, `instanceof` with built-in classes, and files that are too long. */
+/** Comments that disable a check, `instanceof` with built-in classes, the machine's locale, and files that are too long. */
 export function checkCode(files: readonly SourceFile[]): Finding[] {
   return files.flatMap((file) => {
     const findings = apply(TEXT_RULES, file.path, file.text);
+    findings.push(...apply([LOCALE_RULE], file.path, file.code));
     if (PACKAGE_FILE.test(file.path)) findings.push(...apply(PACKAGE_RULES, file.path, file.code));
     const lines = file.text.split('\n').length - 1;
     if (lines > LONGEST_FILE_LINES) {

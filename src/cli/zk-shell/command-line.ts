@@ -159,7 +159,7 @@ function unrecognized(word: string): CommandLineError {
 /** The options as commons-cli's HelpFormatter prints them. */
 export function describeOptions(options: readonly OptionSpec[]): string {
   const rows = [...options]
-    .sort((a, b) => a.name.toLowerCase().localeCompare(b.name.toLowerCase()))
+    .sort((a, b) => a.name.toLowerCase().localeCompare(b.name.toLowerCase(), 'en'))
     .map(({ name, takesValue, description }) => ({
       left: ` -${name}${takesValue === true ? ' <arg>' : ''}`,
       description,

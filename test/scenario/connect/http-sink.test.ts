@@ -84,6 +84,19 @@ describe('the HTTP sink', () => {
     });
   });
 
+  it('reads a Retry-After date without a time zone as GMT', async () => {
+    const time = new Date(new Simulation({ seed: 1 }).host('api').env.clock.nowMs() + 8000);
+    const asctime = time.toUTCString().replace(/(\w+), (\d+) (\w+) (\d+) (\S+) GMT/, '$1 $3 $2 $5 $4');
+    const respond = (_: Request, count: number) =>
+      count === 1 ? { status: 503, headers: { 'Retry-After': asctime } } : ok();
+    await withSink(json, numbers, respond, async ({ put, requests }) => {
+      await assert.rejects(put(), { name: 'RetriableError' });
+      await put();
+      const waitedMs = (requests[1]?.atMs ?? 0) - (requests[0]?.atMs ?? 0);
+      assert.ok(waitedMs > 6000 && waitedMs < 9000, `${waitedMs} ms`);
+    });
+  });
+
   it('isolates a refused record from its batch', async () => {
     const respond = ({ body }: Request) => (body.includes('3') ? { status: 422, body: 'secret' } : ok());
     await withSink(

@@ -79,7 +79,7 @@ function isNothing(value: unknown): boolean {
 function byName(left: unknown, right: unknown): number {
   if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return 0;
   for (const field of NAMES) {
-    const order = String(read(left, field) ?? '').localeCompare(String(read(right, field) ?? ''));
+    const order = String(read(left, field) ?? '').localeCompare(String(read(right, field) ?? ''), 'en');
     // Ids are random in each run, so they cannot be used for sorting.
     if (order !== 0 && field !== 'topicId') return order;
   }
@@ -87,7 +87,7 @@ function byName(left: unknown, right: unknown): number {
     const order = Number(read(left, field) ?? 0) - Number(read(right, field) ?? 0);
     if (order !== 0) return order;
   }
-  return contentOf(left).localeCompare(contentOf(right));
+  return contentOf(left).localeCompare(contentOf(right), 'en');
 }
 
 function contentOf(value: object): string {

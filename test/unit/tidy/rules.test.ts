@@ -254,6 +254,16 @@ describe('code rules', () => {
     assert.equal(checkCode(sources({ 'src/a.ts': `// @ts-${'ignore'}` })).length, 1);
   });
 
+  it("rejects comparing and formatting in the machine's locale", () => {
+    const findings = (text: string) => checkCode(sources({ 'test/a.ts': text })).length;
+    for (const call of ['a.localeCompare(String(read(b, c))', 'a.toLocaleString(', 'new Intl.Collator(']) {
+      const comma = call.endsWith('(') ? '' : ', ';
+      assert.equal(findings(`${call})`), 1, call);
+      assert.equal(findings(`${call}${comma}undefined, options)`), 1, call);
+      assert.equal(findings(`${call}${comma}'en')`), 0, call);
+    }
+  });
+
   it('rejects instanceof of built-in classes in the package', () => {
     const text = 'a instanceof Error; a instanceof Promise; a instanceof Uint8Array; a instanceof KafkaError';
     assert.equal(checkCode(sources({ 'src/a.ts': text })).length, 3);

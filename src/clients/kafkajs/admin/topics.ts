@@ -80,7 +80,7 @@ async function requestCreation(
   );
   const failed = response.topics
     .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
-    .sort((a, b) => a.name.localeCompare(b.name));
+    .sort((a, b) => a.name.localeCompare(b.name, 'en'));
   if (failed.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)) {
     throw protocolError(ErrorCode.NOT_CONTROLLER);
   }

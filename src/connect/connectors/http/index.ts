@@ -226,7 +226,9 @@ class HttpSinkTask implements SinkTask {
   private delayRetry(response?: IncomingResponse): void {
     const { clock } = this.context.env;
     const header = response?.headers.get('retry-after') ?? '0';
-    const requestedMs = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - clock.nowMs();
+    // An HTTP date is in GMT, but its asctime form does not say so, and would be read in the machine's time zone.
+    const date = /:\d\d \d{4}$/.test(header) ? `${header} GMT` : header;
+    const requestedMs = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(date) - clock.nowMs();
     const delayMs = Math.max(Math.min(requestedMs || 0, MAX_RETRY_AFTER_MS), this.#config.retryBackoffMs);
     this.notBeforeMs = clock.monotonicMs() + delayMs;
   }

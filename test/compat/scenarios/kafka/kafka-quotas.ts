@@ -146,7 +146,7 @@ async function measure(cluster: KafkaCluster, first: Side, second: Side): Promis
     return answer.topics[0]?.errorCode === ErrorCode.NONE;
   });
   const late = await Promise.all([brokerFigure(first), brokerFigure(second), mutationFigure(second)]);
-  return [...early, ...late].sort((left, right) => left.key.localeCompare(right.key));
+  return [...early, ...late].sort((left, right) => left.key.localeCompare(right.key, 'en'));
 }
 
 async function run(context: Context): Promise<string> {
