@@ -286,7 +286,8 @@ describe('producer.transform', () => {
     const producer = world.producer({
       transactionalId: 't',
       valueSerializer: jsonSerde<string>(),
-      maxRequestBytes: 2000,
+      // A dead letter must fit with its stack trace, whose length depends on the path of the checkout.
+      maxRequestBytes: 8000,
     });
     await producer.transform(
       consumer,
@@ -296,7 +297,7 @@ describe('producer.transform', () => {
         if (value === 'z') void world.sleep(5000).then(() => consumer.stop());
         return value === 'none'
           ? undefined
-          : { topic: 'out', value: value === 'large' ? 'x'.repeat(3000) : value };
+          : { topic: 'out', value: value === 'large' ? 'x'.repeat(9000) : value };
       },
       { ...PUT_ASIDE, retry: 2 },
     );
