@@ -10,6 +10,7 @@ import {
   Partitioners,
 } from 'kafkajs';
 import { type Servers, start } from '../../../src/embedded/index.ts';
+import { ignoreKafkajsNegativeTimeout } from '../../support/kafkajs/negative-timeout.ts';
 
 const GIVE_UP_MS = 20_000;
 
@@ -18,6 +19,8 @@ describe('kafkajs', { timeout: 60_000 }, () => {
   let servers: Servers;
   let kafka: Kafka;
   let admin: Admin;
+
+  ignoreKafkajsNegativeTimeout();
 
   before(async () => {
     servers = await start({

@@ -3,6 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs';
 import { createAdmin, createProducer } from '../../../src/clients/kafka/index.ts';
 import { type Servers, start } from '../../../src/embedded/index.ts';
+import { ignoreKafkajsNegativeTimeout } from '../../support/kafkajs/negative-timeout.ts';
 
 const TOPIC = 'numbers';
 const PARTITIONS = 3;
@@ -10,6 +11,8 @@ const PARTITIONS = 3;
 /** Over real sockets, and read by a third-party client. */
 describe('our producer', { timeout: 60_000 }, () => {
   let servers: Servers;
+
+  ignoreKafkajsNegativeTimeout();
 
   before(async () => {
     servers = await start({

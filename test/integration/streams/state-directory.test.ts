@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
 import { avroSerde, SchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
-import { createStreams, topic, topology } from '../../../src/streams/index.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { openLmdb } from '../../../src/env/node/lmdb-database.ts';
+import { createStreams, Streams, topic, topology } from '../../../src/streams/index.ts';
 import { startCluster } from '../../../src/testkit/index.ts';
 import { memoryEnv } from '../../support/memory-env.ts';
 import { MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
+import { recordedLog } from '../../support/recorded-log.ts';
 
 const counter = topology((from) => ({
   counts: from
@@ -23,6 +26,8 @@ it('an application resumes from its state directory, unless the topics there are
   const cluster = await startCluster({ topics: { views: 1, names: 1 } });
   t.after(() => cluster.close().finally(() => rmSync(stateDirectory, { recursive: true })));
   const { bootstrapServers } = cluster;
+  const warnings: string[] = [];
+  const env = { ...createNodeEnv(), log: recordedLog(warnings) };
   /** Adds a view and a name. Returns the count, the names, and the offsets at which restoring began. */
   const runOnce = async (name: string) => {
     await cluster
@@ -31,13 +36,18 @@ it('an application resumes from its state directory, unless the topics there are
         ['views', 'names'].map((topic) => ({ topic, key: topic === 'views' ? 'k' : name, value: '' })),
       );
     const starts = new Map<string, number>();
-    const app = createStreams(counter, {
-      bootstrapServers,
-      applicationId: 'app',
-      stateDirectory,
-      fetchMaxWaitMs: 10,
-      onProgress: ({ topic, startOffset }) => starts.set(topic, startOffset),
-    });
+    const app = new Streams(
+      env,
+      counter,
+      {
+        bootstrapServers,
+        applicationId: 'app',
+        stateDirectory,
+        fetchMaxWaitMs: 10,
+        onProgress: ({ topic, startOffset }) => starts.set(topic, startOffset),
+      },
+      openLmdb,
+    );
     const running = app.run();
     await app.caughtUp();
     const { counts, names } = app.stores;
@@ -48,13 +58,17 @@ it('an application resumes from its state directory, unless the topics there are
   };
   assert.deepEqual(await runOnce('a'), [1n, 0, 'a', 0]);
   assert.deepEqual(await runOnce('b'), [2n, 1, 'a,b', 1]);
+  assert.doesNotMatch(warnings.join(), /restoring from the beginning/);
 
   await cluster.producer().send({ topic: 'names', key: 'c', value: '' });
   await cluster.admin().deleteRecords([{ topic: 'names', partition: 0, beforeOffset: 3 }]);
   assert.deepEqual(await runOnce('d'), [3n, 2, 'd', 3]);
+  assert.match(warnings.join(), /offset 2 of names-0 no longer exists/);
 
   await cluster.reset();
   assert.deepEqual(await runOnce('e'), [1n, 0, 'e', 0]);
+  assert.match(warnings.join(), /offset 4 of names-0 no longer exists/);
+  assert.match(warnings.join(), /the local state of task 0_0 belongs to other changelogs/);
 });
 
 it('a stored global table finds its keys after a change of their schema', async (t) => {
