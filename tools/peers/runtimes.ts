@@ -4,13 +4,14 @@ import { join } from 'node:path';
 import { run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
+export const NEWEST_NODE = '26.15.1';
+
 const VERSIONS = {
   actionlint: '1.7.12',
   bun: '1.5.0',
   deno: '2.9.6',
   esbuild: '0.28.2',
   yarn: '4.19.0',
-  newestNode: '26.10.0',
   nodeForArm64: '22.24.0',
   nodeForWindows: '22.22.2',
 } as const;
@@ -71,8 +72,13 @@ export async function yarn(toolbox: Toolbox): Promise<string> {
   return join(await fromNpm(toolbox, '@yarnpkg/cli-dist', VERSIONS.yarn), 'bin/yarn.js');
 }
 
+/** The executable from npm's `node` package. */
+export async function nodeOfVersion(toolbox: Toolbox, version: string): Promise<string> {
+  return join(await fromNpm(toolbox, 'node', version), 'bin/node');
+}
+
 export async function newestNode(toolbox: Toolbox): Promise<Runtime> {
-  return { command: [join(await fromConda(toolbox, 'nodejs', VERSIONS.newestNode), 'bin/node')] };
+  return { command: [await nodeOfVersion(toolbox, NEWEST_NODE)] };
 }
 
 /** Node for Linux arm64, under QEMU's user mode emulation. */

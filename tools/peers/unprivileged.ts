@@ -1,6 +1,7 @@
 import { chownSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { run } from './process.ts';
 
 const isRoot = process.getuid?.() === 0;
 /** The id of the user `nobody` and of its group. */
@@ -17,4 +18,9 @@ export function unprivilegedDirectory(name: string): string {
   const directory = mkdtempSync(join(tmpdir(), `streamkeeper-${name}-`));
   if (isRoot) chownSync(directory, NOBODY, NOBODY);
   return directory;
+}
+
+/** Makes that user the owner of a directory and its content. */
+export async function giveToUnprivileged(directory: string): Promise<void> {
+  if (isRoot) await run('chown', ['-R', `${NOBODY}:${NOBODY}`, directory]);
 }
