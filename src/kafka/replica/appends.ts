@@ -6,6 +6,7 @@ import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { batchAt } from '../../wire/kafka/records/batch.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import { DiskFullError } from '../log/common/disk-space.ts';
 import { LogError } from '../log/common/log-error.ts';
 import type { AppendOrigin } from '../log/common/log-types.ts';
 import type { Verified } from '../log/producer/verifications.ts';
@@ -31,6 +32,8 @@ export interface AppendsOptions {
   readonly uncompressedLimitBytes: number;
   /** `transaction.partition.verification.enable` */
   readonly verifiesTransactions: () => boolean;
+  /** See {@link ReplicaManagerOptions}. */
+  readonly mayHandOver: ((partition: TopicPartition) => boolean) | undefined;
   /**
    * Called after each append, because followers wait for new records even if the high watermark has not
    * moved.
@@ -214,6 +217,13 @@ export class Appends {
         logStartOffset: info.logStartOffset,
       };
     } catch (error) {
+      // Some clients do not retry KAFKA_STORAGE_ERROR, but all follow a leader change.
+      if (
+        error instanceof DiskFullError &&
+        origin === 'client' &&
+        this.options.mayHandOver?.(log.topicPartition)
+      )
+        return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER, error.message);
       return failureOf(error, log.logStartOffset);
     }
   }

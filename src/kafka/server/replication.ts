@@ -114,6 +114,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
     askController,
+    mayHandOver: (partition) => fullReplicas.mayHandOver(partition),
     withheld: (state) =>
       logReport.withheld(state) ?? incompleteReplicas.withheld(state) ?? fullReplicas.withheld(state),
     leaderQuota: throttles.leader,

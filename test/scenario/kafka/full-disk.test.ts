@@ -76,8 +76,11 @@ function run(
 it('equal disks refuse producers, stay in sync, take commits, and resume after a trim', () =>
   run(3, async ({ cluster, admin, leave, fill, produce, state, logged }) => {
     await leave(2 * RESERVE_BYTES);
-    const refusal = await fill();
-    assert.equal(refusal?.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    await fill();
+    // The leader learns that its followers have no room either.
+    await cluster.sim.advance(100);
+    const refusal = await produce();
+    assert.equal(refusal.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
     assert.match(refusal.errorMessage ?? '', /disk is full/);
     await admin.alterConsumerGroupOffsets('shop', [{ topic: 'traces', partition: 0, offset: 1 }]);
     await cluster.sim.advance(3000);
@@ -260,6 +263,22 @@ it('a full leader resigns only when its followers have the records written with 
     {},
     { 'replica.fetch.max.bytes': '1000' },
   ));
+
+it('a full leader responds with NOT_LEADER_OR_FOLLOWER while it hands over, also after all disks were full', () =>
+  run(3, async ({ cluster, leave, produce, state }) => {
+    await leave(RESERVE_BYTES - 1000);
+    assert.equal((await produce()).errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
+    await leave(10 * RESERVE_BYTES, [2, 3], 0);
+    await leave(2 * RESERVE_BYTES, [1]);
+    for (const id of [2, 3])
+      cluster.sim.network.setLink('broker-1', `broker-${id}`, { minDelayMs: 50, maxDelayMs: 50 });
+    let result = await produce({}, 1);
+    while (result.errorCode === ErrorCode.NONE) result = await produce({}, 1);
+    assert.equal(result.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assert.match(result.errorMessage ?? '', /disk is full/);
+    await cluster.sim.advance(3000);
+    assert.deepEqual([(await state())?.leader, (await produce()).errorCode], [2, ErrorCode.NONE]);
+  }));
 
 it('expired records stay until the retention check unless the disk is nearly full', () =>
   run(1, async ({ cluster, leave, produce, logged }) => {

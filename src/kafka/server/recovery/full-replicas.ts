@@ -53,6 +53,8 @@ export class FullReplicas {
   /** The partitions with a refused write in this check interval, and in the one before. */
   private refused = new Set<string>();
   private refusedBefore = new Set<string>();
+  /** The partitions with a full leader here, whose in-sync followers all reported no room at the last check. */
+  private withoutSuccessor = new Set<string>();
   private readonly checks = new CoalescedTask(() => this.check());
   private stopChecking: (() => void) | undefined;
   private isClosed = false;
@@ -84,6 +86,12 @@ export class FullReplicas {
     }
     replica.phase = 'returning';
     return undefined;
+  }
+
+  /** Whether a full leader has an in-sync follower that is not known to lack room. */
+  mayHandOver(partition: TopicPartition): boolean {
+    const isrSize = this.deps.replicaOf(partition)?.leadership?.isr.size ?? 0;
+    return isrSize > 1 && !this.withoutSuccessor.has(topicPartitionKey(partition));
   }
 
   close(): void {
@@ -163,6 +171,11 @@ export class FullReplicas {
       brokerIds: this.othersInSync(this.stateOf(log)),
     }));
     const volumes = await this.deps.replicaEnds.volumesOf(queries, QUERY_TIMEOUT_MS);
+    const allFull = queries.filter(
+      ({ brokerIds }, index) =>
+        volumes[index]?.filter((volume) => this.hasRoom(volume) === false).length === brokerIds.length,
+    );
+    this.withoutSuccessor = new Set(allFull.map(topicPartitionKey));
     // A follower whose space is unknown is tried only if a producer is waiting.
     const found = leaders.filter((log, index) =>
       volumes[index]?.some((volume) => this.hasRoom(volume) ?? this.wasRefused(log)),
