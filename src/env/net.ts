@@ -1,5 +1,8 @@
 import type { DiskFile } from './disk.ts';
 
+/** An idle outgoing connection sends keepalive probes after this time, so that gateways do not forget it. */
+export const KEEP_ALIVE_MS = 60_000;
+
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3';
 
 /** The negotiated parameters of a TLS connection. */

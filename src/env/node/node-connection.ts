@@ -26,7 +26,6 @@ export class NodeConnection extends SocketConnection {
     this.inlet = inlet;
     this.hasNativeHandle = hasNativeHandle;
     socket.setNoDelay(true);
-    socket.setKeepAlive(true);
     socket.on('error', (error) => {
       this.error = error;
     });

@@ -3,7 +3,7 @@ import { lookup, lookupService } from 'node:dns/promises';
 import * as net from 'node:net';
 import { hostname } from 'node:os';
 import { isError } from '../../base/realm.ts';
-import type { Connection, ConnectOptions, Listener, Net } from '../net.ts';
+import { type Connection, type ConnectOptions, KEEP_ALIVE_MS, type Listener, type Net } from '../net.ts';
 import { NodeConnection } from './node-connection.ts';
 import { LINGER_MS } from './socket-connection.ts';
 import { hasNativeHandle } from './socket-handle.ts';
@@ -60,6 +60,8 @@ export class NodeNet implements Net {
       const inlet = new SocketReader();
       const isNative = this.isNative(accepted);
       const socket = isNative ? inlet.adopt(accepted) : inlet.listenTo(accepted);
+      // With the system's delay, a short outage of the network does not disconnect idle clients.
+      socket.setKeepAlive(true);
       accept(new NodeConnection(socket, inlet, this.lingerMs, isNative));
     });
     const { port, backlog = DEFAULT_BACKLOG, ipv6Only = false } = options;
@@ -105,6 +107,7 @@ export class NodeNet implements Net {
       socket.once('connect', () => {
         clearTimeout(timer);
         socket.removeAllListeners('error');
+        socket.setKeepAlive(true, KEEP_ALIVE_MS);
         resolve(new NodeConnection(socket, inlet, this.lingerMs, this.isNative(socket)));
       });
     });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
-import { createConnection } from 'node:net';
+import { createConnection, Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import type { Connection, ConnectionHandler } from '../../../src/env/net.ts';
 import { networkPaths } from '../../../src/env/node/network-paths.ts';
@@ -282,4 +282,19 @@ it('a connection prefers IPv4 only for localhost', async (t) => {
   for (const host of ['localhost', 'broker.invalid'])
     (await net.connect({ host, port: listener.port })).destroy();
   assert.deepEqual(orders, ['ipv4first', undefined]);
+});
+
+it('only outgoing connections send keepalive probes after a minute', async (t) => {
+  const { mock } = t.mock.method(Socket.prototype, 'setKeepAlive');
+  const net = new NodeNet();
+  const listener = await net.listen({ host: '127.0.0.1', port: 0 }, (connection) => connection.destroy());
+  t.after(() => listener.close());
+  const sink = new Sink();
+  (await net.connect({ host: '127.0.0.1', port: listener.port })).start(sink);
+  await sink.closed;
+  const settings = mock.calls.map((call) => {
+    const isOutgoing = (call.this as Socket).remotePort === listener.port;
+    return `${isOutgoing ? 'outgoing' : 'accepted'} ${call.arguments}`;
+  });
+  assert.deepEqual(settings.sort(), ['accepted true', 'outgoing true,60000']);
 });
