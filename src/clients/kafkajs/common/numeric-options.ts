@@ -69,8 +69,12 @@ export function withNumbers<T extends object | undefined>(options: T, logger: Lo
   if (changes.size === 0) return options;
   const entries = Object.entries({ ...given, ...Object.fromEntries(changes) });
   const converted = Object.fromEntries(entries.filter(([, value]) => !Number.isNaN(value)));
-  // The options can be an instance of a class with getters.
-  return Object.setPrototypeOf(converted, Object.getPrototypeOf(options));
+  // The options can be an instance of a class, whose getters and methods may use its private fields.
+  const get = (_: object, name: string): unknown => {
+    const value = changes.has(name) ? undefined : given[name];
+    return typeof value === 'function' && !(name in Object.prototype) ? value.bind(given) : value;
+  };
+  return Object.setPrototypeOf(converted, new Proxy(Object.create(Object.getPrototypeOf(options)), { get }));
 }
 
 /** Converts `acks` and `timeout`. An invalid value is kept, so that the send rejects and names it. */
