@@ -191,8 +191,7 @@ async function serve(given: Omit<ServerDependencies, 'failed' | 'events'>): Prom
     security.close();
     await ports.close();
     await server.stop();
-    if (!hasFailed && server.ensemble?.database.isBroken !== true)
-      await server.storage.checkFilesAtShutdown();
+    if (!hasFailed && server.ensemble?.database.isBroken !== true) await server.storage.snapshotAtShutdown();
     events.record({ type: 'server-stopped', cause: 'shutdown' });
     if (eventFile !== undefined) await eventFile.close();
     try {

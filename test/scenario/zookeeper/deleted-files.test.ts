@@ -59,14 +59,20 @@ describe('a standalone server', () => {
       assert.equal(countLogged(zk, `${path} was deleted`), 1);
     });
 
-  for (const path of firstFiles)
-    scenario(`loses nothing if ${path} is deleted just before a shutdown`, async (zk) => {
-      zk.host(1).env.disk.remove(path);
-      await zk.server(1).close();
-      await restart(zk);
-      assert.ok(zk.tree(1).get('/early'));
-      assert.equal(countLogged(zk, `${path} was deleted`), 1);
-    });
+  for (const isRestarted of [false, true])
+    scenario(
+      `shuts down cleanly just after its directories are deleted, in run ${isRestarted ? 2 : 1}`,
+      async (zk) => {
+        if (isRestarted) await restart(zk);
+        const { disk } = zk.host(1).env;
+        for (const directory of ['/data', '/logs']) disk.removeDirectory(directory);
+        await zk.server(1).close();
+        assert.deepEqual(
+          [zk.failures.get(1), disk.stat('/data'), disk.stat('/logs')],
+          [undefined, undefined, undefined],
+        );
+      },
+    );
 
   for (const later of [[], ['/late']])
     scenario(`loses nothing if its open log is truncated before ${later.length} more writes`, async (zk) => {

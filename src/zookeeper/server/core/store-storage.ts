@@ -101,11 +101,10 @@ export class StoreStorage implements ServerStorage {
     if (this.deletionTimer !== undefined && this.deletedUpTo !== undefined) this.repair(this.deletedUpTo);
   }
 
-  /** The last check, after the server has stopped. The tree must be valid. {@link close} waits for the snapshot. */
-  async checkFilesAtShutdown(): Promise<void> {
+  /** Takes a snapshot that is still due, after the server has stopped. The tree must be valid. {@link close} waits for it. */
+  async snapshotAtShutdown(): Promise<void> {
     if (this.replaySnapshotTimer !== undefined) this.snapshotAfterReplay();
     await this.quiesce();
-    await this.noteLostFile();
     if (this.deletedUpTo === undefined) return;
     // Transactions that are logged but not applied by now were never acknowledged.
     this.deletedUpTo = this.options.tree.lastProcessedZxid;
@@ -129,7 +128,8 @@ export class StoreStorage implements ServerStorage {
       this.lastDeletedPath = path;
       env.log.warn(
         `${path} was ${cause} while the server was running: saving the data in a new snapshot. Remove old files only with ` +
-          'autopurge.purgeInterval or zkCleanup.sh, and keep dataDir in a place that is not cleaned, unlike /tmp',
+          'autopurge.purgeInterval or zkCleanup.sh, and keep dataDir in a place that is not cleaned, unlike /tmp. ' +
+          'To restore or reset its files, stop the server first',
       );
       store.log.roll();
       this.deletedUpTo = store.log.lastZxid;

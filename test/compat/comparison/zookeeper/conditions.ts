@@ -52,7 +52,8 @@ export const OPERATIONS = {
 export const conditions = {
   servers: namesOf(SERVERS),
   files: namesOf(OPERATIONS),
-  while: ['stopped', 'running'],
+  /** With `stopping`, the servers are stopped right after the operation. */
+  while: ['stopped', 'running', 'stopping'],
   /** The first two servers can elect a leader before the third starts. */
   order: ['1 2 3', '1 3 2', '2 1 3', '2 3 1', '3 1 2', '3 2 1'],
 } as const;

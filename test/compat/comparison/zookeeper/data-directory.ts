@@ -74,6 +74,15 @@ export class DataDirectory {
     });
   }
 
+  /** The number of logs and snapshots, also in subdirectories. Logs are preallocated, so their number decides the space. */
+  countDataFiles(directory = this.root): number {
+    return this.disk.list(directory).reduce((count, name) => {
+      const path = `${directory}/${name}`;
+      const isDirectory = this.disk.stat(path)?.kind === 'directory';
+      return count + (isDirectory ? this.countDataFiles(path) : Number(DATA_FILE.test(name)));
+    }, 0);
+  }
+
   private names(): string[] {
     return this.disk.stat(this.path) === undefined ? [] : this.disk.list(this.path);
   }

@@ -1,6 +1,9 @@
 import type { Disk } from '../../../../src/env/disk.ts';
 import type { Env } from '../../../../src/env/env.ts';
 
+/** Among the warnings if a server fails while it is being stopped. */
+export const FAILED_SHUTDOWN = 'the shutdown has failed';
+
 export const IDS: readonly number[] = [1, 2, 3];
 
 /** Three hosts with one side's server installed. */

@@ -13,6 +13,9 @@ export type Observed = {
   /** Znodes that a client could not create. */
   refused: string[];
   serversDown: number;
+  failsAtShutdown: boolean;
+  /** The most logs and snapshots that a server has. */
+  dataFiles: number;
   treesDiffer: boolean;
   lossWithoutWarning: boolean;
   /** The distinct warnings since the operation, if every server serves all znodes. */
@@ -35,8 +38,8 @@ export async function observe(cell: ZooKeeperCell, hosts: Hosts): Promise<Observ
   if (cell.while === 'running') {
     await site.wait(hosts.noticeMs);
     await site.create(1, 'after-operation');
-    await site.stop();
   }
+  if (cell.while !== 'stopped') await site.stop();
 
   const order = cell.order
     .split(' ')
@@ -57,6 +60,8 @@ export async function observe(cell: ZooKeeperCell, hosts: Hosts): Promise<Observ
     notServed,
     refused: site.refused,
     serversDown: after.length - trees.length,
+    failsAtShutdown: site.hasFailedShutdown,
+    dataFiles: Math.max(...after.map((id) => directory(id).countDataFiles())),
     treesDiffer: new Set(trees.map(String)).size > 1,
     lossWithoutWarning: notServed.length > 0 && site.warnings.length === 0,
     warningsWithoutLoss: notServed.length > 0 ? [] : [...new Set(site.warnings)],

@@ -4,7 +4,7 @@ import type * as ConfigFile from '../../../../src/zookeeper/server/config/config
 import type * as Start from '../../../../src/zookeeper/server/start.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
 import { importFrom, type Side } from '../table.ts';
-import { type Hosts, settingsOf } from './hosts.ts';
+import { FAILED_SHUTDOWN, type Hosts, settingsOf } from './hosts.ts';
 
 const DATA_DIR = '/data';
 const PORT = 2181;
@@ -56,7 +56,10 @@ export async function withSimulatedHosts<T>(
     async stop(id) {
       const server = servers.get(id);
       servers.delete(id);
-      await server?.close().catch((error) => hostOf(id).env.log.error(errorMessage(error)));
+      const { log } = hostOf(id).env;
+      const report = (error: unknown): void => log.error(FAILED_SHUTDOWN, { error });
+      void server?.failure.then(report);
+      await server?.close().catch(report);
       exit(id);
     },
     isRunning: (id) => servers.has(id),

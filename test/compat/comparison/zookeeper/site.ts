@@ -2,7 +2,7 @@ import { pause } from '../../../../src/base/pause.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
 import { create } from '../../../support/zookeeper/zk-simulation.ts';
-import { type Hosts, IDS } from './hosts.ts';
+import { FAILED_SHUTDOWN, type Hosts, IDS } from './hosts.ts';
 
 const TIMEOUT_MS = 12_000;
 const POLL_MS = 250;
@@ -13,6 +13,7 @@ export class Site {
   readonly acknowledged: string[] = [];
   readonly refused: string[] = [];
   readonly warnings: string[] = [];
+  hasFailedShutdown = false;
   private readonly hosts: Hosts;
 
   constructor(hosts: Hosts) {
@@ -32,7 +33,7 @@ export class Site {
   async stop(): Promise<void> {
     this.warnings.push(...this.hosts.takeWarnings());
     await Promise.all(IDS.map(this.hosts.stop));
-    this.hosts.takeWarnings();
+    if (this.hosts.takeWarnings().includes(FAILED_SHUTDOWN)) this.hasFailedShutdown = true;
     await this.wait(POLL_MS);
   }
 

@@ -38,7 +38,8 @@ export const zooKeeperTable = defineTable<ZooKeeperCell, Observed>({
   sampleSize: 30,
   peers: [APACHE],
   cachedPeers: { [APACHE]: versions.zookeeper },
-  isPossible({ servers, files, order }) {
+  isPossible({ servers, files, order, while: moment }) {
+    if (moment === 'stopping' && servers !== 'standalone') return false;
     if (servers === 'standalone') return order === '1 2 3' && !/two|all|cloned/.test(files);
     if (servers === 'one grown to three') return !files.startsWith('emptied');
     return servers === 'three members' || files === 'unchanged';
@@ -49,6 +50,9 @@ export const zooKeeperTable = defineTable<ZooKeeperCell, Observed>({
     notServed: hasOthers,
     refused: hasOthers,
     serversDown: lessIsBetter,
+    failsAtShutdown: lessIsBetter,
+    // The leader that is elected decides who gets a snapshot.
+    dataFiles: (value, other) => value > other + 2,
     treesDiffer: lessIsBetter,
     lossWithoutWarning: lessIsBetter,
     warningsWithoutLoss: (value, other) => value.length > 0 && other.length === 0,
@@ -57,17 +61,6 @@ export const zooKeeperTable = defineTable<ZooKeeperCell, Observed>({
     if (side.name !== APACHE) return withSimulatedHosts(side, seed, (hosts) => observe(cell, hosts));
     return runsOnApache(cell) ? withApacheHosts(side.toolbox, (hosts) => observe(cell, hosts)) : undefined;
   },
-  tradeOff(cell, measure, { ours, theirs, side }) {
-    if (side === APACHE && measure !== 'lost') return 'only losing data that Apache keeps is a failure';
-    if (measure === 'notServed' && theirs.treesDiffer && !ours.treesDiffer && ours.lost.length === 0)
-      return 'members must serve one tree, and the other trees stay on disk';
-    if (cell.while !== 'running') return undefined;
-    if (measure === 'refused' && cell.files.startsWith('emptied'))
-      return 'a server without a data directory cannot store the writes that it would acknowledge';
-    const removesFilesInUse = /emptied|restored|cloned/.test(cell.files);
-    const warnsOfDeletion = ours.warningsWithoutLoss.some((text) => text.includes('was deleted while'));
-    if (measure === 'warningsWithoutLoss' && removesFilesInUse && warnsOfDeletion)
-      return 'files that a server was using were deleted';
-    return undefined;
-  },
+  tradeOff: (_cell, measure, { side }) =>
+    side === APACHE && measure !== 'lost' ? 'only losing data that Apache keeps is a failure' : undefined,
 });
