@@ -1,5 +1,6 @@
 import { namesOf } from '../table.ts';
-import type { Place, Reader } from './libraries.ts';
+import { NAT_IDLE_MS } from './gateway.ts';
+import { CLIENT_ID, type Place, type Reader } from './libraries.ts';
 import {
   BOOTSTRAP,
   BROKERS,
@@ -20,6 +21,7 @@ export interface Event {
   readonly missingTopic?: string;
   /** Whether a facade producer has an open transaction, and no pending call. */
   readonly inTransaction?: true;
+  readonly leaderSettings?: Record<string, string>;
   readonly maxWaitMs?: number;
   /** The time from the next message until the cluster is idle. Default 1000. */
   readonly settleMs?: number;
@@ -41,6 +43,9 @@ const addedTopic: Event = {
 const EVENTS = {
   none: {},
   start: {},
+  'limit of one connection to the leader': {
+    leaderSettings: { 'max.connections.per.ip.overrides': `${CLIENT_ID}:1` },
+  },
   'second member': { only: 'consumer' },
   'added topic': addedTopic,
   'added partition': {
@@ -64,6 +69,14 @@ const EVENTS = {
     after: (reader) => reader.resume(ORDERS.topic),
   },
   'moved leader': { happen: (site) => site.moveLeader(ORDERS, [COORDINATOR, LEADER]) },
+  'moved leader behind a NAT': {
+    maxWaitMs: 90_000,
+    async happen(site) {
+      site.gateway.isNat = true;
+      await site.sim.advance(NAT_IDLE_MS + 10_000);
+      await site.moveLeader(ORDERS, [COORDINATOR, LEADER]);
+    },
+  },
   'moved coordinator': {
     only: 'consumer',
     happen: (site) => site.moveLeader(OFFSETS, [BOOTSTRAP, COORDINATOR]),
@@ -93,6 +106,7 @@ const EVENTS = {
     async happen(site) {
       await site.administer((admin) => admin.deleteTopics([ORDERS.topic]));
       await site.sim.advance(1000);
+      site.acknowledged.clear();
       await site.cluster.createTopic(ORDERS.topic, [REPLICAS, REPLICAS]);
     },
   },

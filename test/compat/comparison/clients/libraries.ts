@@ -19,7 +19,7 @@ export interface Place {
 
 export interface Writer {
   /** Resolves to whether a broker has acknowledged the message. */
-  send(to: Place): Promise<boolean>;
+  send(to: Place, value: string): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ export interface Library {
   writer(env: Env): Promise<Writer>;
   /** Sends a message in a transaction that stays open. */
   openTransaction?(env: Env, to: Place): Promise<Pick<Writer, 'close'>>;
-  reader(env: Env, handle: (key: string) => Promise<void>): Reader;
+  reader(env: Env, handle: (key: string, value: string) => Promise<void>): Reader;
 }
 
 export async function libraryOf(side: Side, api: 'facade' | 'native'): Promise<Library> {
@@ -53,14 +53,20 @@ export async function libraryOf(side: Side, api: 'facade' | 'native'): Promise<L
   return kafkaJSLibrary((env) => new facade.CompatKafka(env, config));
 }
 
+/** The idle time after which a side's real sockets send keepalive probes. Up to release 7, it is Linux's default. */
+export async function keepAliveMsOf(side: Side): Promise<number> {
+  if (side.name === PEER) return 60_000;
+  return (await importFrom<{ KEEP_ALIVE_MS?: number }>(side, 'src/env/net.js')).KEEP_ALIVE_MS ?? 7_200_000;
+}
+
 function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
   return {
     async writer(env) {
       const producer = kafkaOn(env).producer();
       await producer.connect();
       return {
-        send: ({ topic, partition }) =>
-          producer.send({ topic, messages: [{ partition, value: 'x' }] }).then(
+        send: ({ topic, partition }, value) =>
+          producer.send({ topic, messages: [{ partition, value }] }).then(
             // kafkajs drops a message for a partition that it does not know.
             (reports) => reports.length > 0,
             () => false,
@@ -83,7 +89,9 @@ function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
           isRunning = true;
           await consumer.subscribe({ topics, fromBeginning: true });
           if (missingTopic !== undefined) await assert.rejects(consumer.subscribe({ topic: missingTopic }));
-          await consumer.run({ eachMessage: ({ message }) => handle(String(message.key)) });
+          await consumer.run({
+            eachMessage: ({ message }) => handle(String(message.key), String(message.value)),
+          });
         },
         rewind: (place) => consumer.seek({ ...place, offset: '0' }),
         pause: (topic) => consumer.pause([{ topic }]),
@@ -102,8 +110,8 @@ async function nativeLibrary(side: Side): Promise<Library> {
     async writer(env) {
       const producer = new clients.Producer(env, options);
       return {
-        send: (to) =>
-          producer.send({ ...to, value: 'x' }).then(
+        send: (to, value) =>
+          producer.send({ ...to, value }).then(
             () => true,
             () => false,
           ),
@@ -121,7 +129,8 @@ async function nativeLibrary(side: Side): Promise<Library> {
         async subscribe(topics, missingTopic) {
           consumer.subscribe(topics.concat(missingTopic ?? []));
           // A run that fails is observed as a message that never arrives.
-          if (!isRunning) void Promise.allSettled([consumer.run(({ key }) => handle(String(key)))]);
+          if (!isRunning)
+            void Promise.allSettled([consumer.run(({ key, value }) => handle(String(key), String(value)))]);
           isRunning = true;
         },
         rewind: (place) => consumer.seek(place, 0),

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { settle } from '../../../support/settle.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
+import { serversOf } from '../side-servers.ts';
 import type { Side } from '../table.ts';
 import { type ClientsCell, eventOf } from './conditions.ts';
-import { CLIENT_ID, type Library, libraryOf, PEER, type Place } from './libraries.ts';
+import { type Delivery, deliveryOf } from './delivery.ts';
+import { CLIENT_ID, keepAliveMsOf, type Library, libraryOf, PEER, type Place } from './libraries.ts';
 import { replaceGlobals } from './simulated-kafkajs.ts';
 import { ORDERS, Site } from './site.ts';
 
-export type Observed = {
+export type Observed = Delivery & {
   readonly nextMessageMs: number;
   readonly nextAcknowledgementMs: number;
   readonly shutdownMs: number;
@@ -17,9 +19,18 @@ export type Observed = {
   readonly abandonsCommit: boolean;
   /** The connections that `seek` or `resume` opens. Only builds report it. */
   readonly newConnections: number;
-  /** After the event. Only builds report it. */
+  /** This and the following are measured after the event. Only builds report them. */
   readonly idleRequestsPerSecond: number;
+  readonly idleBytesPerSecond: number;
+  readonly connectionsHeld: number;
 };
+
+const COSTS: readonly string[] = [
+  'newConnections',
+  'idleRequestsPerSecond',
+  'idleBytesPerSecond',
+  'connectionsHeld',
+];
 
 const BUSY_INTERVAL_MS = 400;
 /** Ends between two heartbeats, and early in a fetch of 5 s. */
@@ -31,25 +42,26 @@ const RESEND_PAUSE_MS = 100;
 export async function observe(cell: ClientsCell, side: Side, seed: number): Promise<Partial<Observed>> {
   const stopIgnoring = ignoreKilledProcesses();
   const library = await libraryOf(side, cell.api);
-  const site = new Site(seed);
+  const site = new Site(seed, await serversOf(side), await keepAliveMsOf(side));
   const { env } = site.sim.host(CLIENT_ID);
   const restore = side.name === PEER ? replaceGlobals(env) : undefined;
   const observed = await site.cluster
     .run(0, async () => {
-      await site.start();
+      await site.start(eventOf(cell).leaderSettings);
       const result = await (cell.client === 'producer' ? observeProducer : observeConsumer)(
         site,
         cell,
         library,
       );
       await site.recovery;
-      return result;
+      if (cell.client === 'consumer') return result;
+      return { ...result, ...deliveryOf(site.acknowledgedInOrder(), site.stored()) };
     })
     .finally(restore);
   await settle();
   stopIgnoring();
-  const { idleRequestsPerSecond: _, newConnections: __, ...ofPeer } = observed;
-  return side.name === PEER ? ofPeer : observed;
+  if (side.name !== PEER) return observed;
+  return Object.fromEntries(Object.entries(observed).filter(([name]) => !COSTS.includes(name)));
 }
 
 /** On a busy topic, repeats `write` with one call at a time. Returns a function that stops it. */
@@ -66,10 +78,15 @@ function startTraffic({ sim }: Site, cell: ClientsCell, write: () => Promise<unk
 
 async function observeIdle(site: Site, cell: ClientsCell): Promise<Partial<Observed>> {
   await site.sim.advance(eventOf(cell).settleMs ?? 1000);
-  if (cell.topic === 'busy') return {};
-  const before = site.requests;
+  const { requests, gateway } = site;
+  const { openConnections: connectionsHeld, sentBytes } = gateway;
+  if (cell.topic === 'busy') return { connectionsHeld };
   await site.sim.advance(IDLE_MS);
-  return { idleRequestsPerSecond: ((site.requests - before) * 1000) / IDLE_MS };
+  return {
+    connectionsHeld,
+    idleRequestsPerSecond: ((site.requests - requests) * 1000) / IDLE_MS,
+    idleBytesPerSecond: ((gateway.sentBytes - sentBytes) * 1000) / IDLE_MS,
+  };
 }
 
 async function observeProducer(site: Site, cell: ClientsCell, library: Library): Promise<Partial<Observed>> {
@@ -83,14 +100,14 @@ async function observeProducer(site: Site, cell: ClientsCell, library: Library):
   }
   const startMs = sim.nowMs;
   const writer = await library.writer(sim.host(CLIENT_ID).env);
-  assert.ok(await writer.send(ORDERS), 'the first send fails');
+  assert.ok(await site.send(writer, ORDERS), 'the first send fails');
   const firstMs = Math.round(sim.nowMs - startMs);
-  const stopTraffic = startTraffic(site, cell, () => writer.send(ORDERS));
+  const stopTraffic = startTraffic(site, cell, () => site.send(writer, ORDERS));
   await sim.advance(WARM_UP_MS);
   await event.happen?.(site);
   let isAcknowledged = false;
   const send = async (): Promise<void> => {
-    isAcknowledged = await writer.send(event.place ?? ORDERS);
+    isAcknowledged = await site.send(writer, event.place ?? ORDERS);
     if (!isAcknowledged && !event.shutsDown) sim.schedule(RESEND_PAUSE_MS, 'another send', send);
   };
   void send();
@@ -111,7 +128,16 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
   const { env } = sim.host(CLIENT_ID);
   const event = eventOf(cell);
   const handled = new Set<string>();
-  const reader = library.reader(env, (key) => {
+  const values: string[] = [];
+  const delivery = (): Partial<Delivery> => {
+    const written = site.acknowledgedInOrder();
+    // The consumer has not lost the messages that it has yet to reach.
+    const reached = written.slice(0, written.findLastIndex((value) => values.includes(value)) + 1);
+    const { repeated, ...others } = deliveryOf(reached, values);
+    return cell.event === 'seek' ? others : { repeated, ...others };
+  };
+  const reader = library.reader(env, (key, value) => {
+    values.push(value);
     handled.add(key);
     return sim.advance(HANDLER_MS);
   });
@@ -119,6 +145,10 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
   const stopTraffic = startTraffic(site, cell, () => site.write(ORDERS, 'traffic'));
   void reader.subscribe([ORDERS.topic], event.missingTopic);
   const firstMs = await site.timeUntil(() => handled.has('first'));
+  if (event.leaderSettings !== undefined) {
+    stopTraffic();
+    return { nextMessageMs: firstMs, shutdownMs: await site.timeOf(reader.close()) };
+  }
   assert.ok(handled.delete('first'), 'the first message does not arrive');
   await sim.advance(WARM_UP_MS);
   if (event.shutsDown) {
@@ -128,11 +158,15 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
     await sim.advance(HANDLER_MS / 2);
     await event.happen?.(site);
     const { commits } = site;
-    return { shutdownMs: await site.timeOf(reader.close()), abandonsCommit: site.commits === commits };
+    return {
+      shutdownMs: await site.timeOf(reader.close()),
+      abandonsCommit: site.commits === commits,
+      ...delivery(),
+    };
   }
   const timeToNext = async (): Promise<number> => {
     if (cell.event === 'start') return firstMs;
-    if (cell.event === 'second member') return timeToJoin(site, library);
+    if (cell.event === 'second member') return timeToJoin(site, library, values);
     event.before?.(reader);
     await event.happen?.(site);
     const key = cell.event === 'seek' ? 'first' : 'next';
@@ -148,13 +182,14 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
   const idle = await observeIdle(site, cell);
   const shutdownMs = await site.timeOf(reader.close());
   stopTraffic();
-  return { nextMessageMs, ...connections, ...idle, shutdownMs };
+  return { nextMessageMs, ...connections, ...idle, shutdownMs, ...delivery() };
 }
 
 /** The time until a new member handles a message that is written as soon as the group has rebalanced. */
-async function timeToJoin(site: Site, library: Library): Promise<number> {
+async function timeToJoin(site: Site, library: Library, values: string[]): Promise<number> {
   let hasHandled = false;
-  const reader = library.reader(site.sim.host(CLIENT_ID).env, async () => {
+  const reader = library.reader(site.sim.host(CLIENT_ID).env, async (_, value) => {
+    values.push(value);
     hasHandled = true;
   });
   const { syncs } = site;

@@ -8,10 +8,11 @@ import {
 import { SyncGroupRequest } from '../../../../src/wire/kafka/messages/14-sync-group.ts';
 import { ApiVersionsRequest } from '../../../../src/wire/kafka/messages/18-api-versions.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
-import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { ClusterSimulation, type Servers } from '../../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../../support/kafka/compaction.ts';
 import { Produce } from '../../../support/kafka/pairs.ts';
-import { CLIENT_ID, type Place } from './libraries.ts';
+import { Gateway } from './gateway.ts';
+import { CLIENT_ID, type Place, type Writer } from './libraries.ts';
 
 export const BOOTSTRAP = 1;
 export const LEADER = 2;
@@ -25,6 +26,9 @@ export const OFFSETS: Place = { topic: '__consumer_offsets', partition: 0 };
 /** A longer wait is reported as this long. */
 const MAX_WAIT_MS = 60_000;
 
+const messageValue = (number: number): string => `<message ${number}>`;
+const VALUES = /<message \d+>/g;
+
 const SETTINGS = {
   'auto.create.topics.enable': 'false',
   'group.initial.rebalance.delay.ms': '0',
@@ -33,10 +37,14 @@ const SETTINGS = {
   'transaction.state.log.num.partitions': '1',
 };
 
-/** Three brokers, each with one role for the application. All sides use the working tree's. */
+/** Three brokers, each with one role for the application. */
 export class Site {
   readonly cluster: ClusterSimulation;
   readonly sim: Simulation;
+  readonly gateway: Gateway;
+  /** The values that a broker has acknowledged for {@link ORDERS}, each with its position in their order. */
+  readonly acknowledged = new Map<string, number>();
+  private lastMessage = 0;
   /** The number of requests that brokers have received from the application. */
   requests = 0;
   /** The number of SyncGroup requests among them. */
@@ -48,9 +56,10 @@ export class Site {
   /** The end of an outage that the application does not wait for. */
   recovery: Promise<void> | undefined;
 
-  constructor(seed: number) {
-    this.cluster = new ClusterSimulation(seed, SETTINGS);
+  constructor(seed: number, servers: Servers, keepAliveMs: number) {
+    this.cluster = new ClusterSimulation(seed, SETTINGS, servers);
     this.sim = this.cluster.sim;
+    this.gateway = new Gateway(this.sim.host(CLIENT_ID).env, keepAliveMs);
     this.cluster.interceptors.push((_request, { apiKey, clientId }, next) => {
       if (clientId === CLIENT_ID) this.requests += 1;
       if (apiKey === SyncGroupRequest.key) this.syncs += 1;
@@ -67,8 +76,8 @@ export class Site {
       this.commits += 1;
   }
 
-  async start(): Promise<void> {
-    for (const id of BROKERS) await this.cluster.startBroker(id);
+  async start(leaderSettings: Record<string, string> = {}): Promise<void> {
+    for (const id of BROKERS) await this.cluster.startBroker(id, id === LEADER ? leaderSettings : {});
     await this.sim.advance(500);
     await this.cluster.createTopic(OFFSETS.topic, [[COORDINATOR, BOOTSTRAP]]);
     await this.cluster.createTopic(ORDERS.topic, [REPLICAS, REPLICAS]);
@@ -106,17 +115,46 @@ export class Site {
     });
   }
 
+  /** Sends a message with a unique value through the client that is compared. */
+  async send(writer: Writer, place: Place): Promise<boolean> {
+    const number = ++this.lastMessage;
+    const isAcknowledged = await writer.send(place, messageValue(number));
+    if (isAcknowledged && place === ORDERS) this.acknowledged.set(messageValue(number), number);
+    return isAcknowledged;
+  }
+
+  acknowledgedInOrder(): string[] {
+    return [...this.acknowledged].sort(([, a], [, b]) => a - b).map(([value]) => value);
+  }
+
+  /** The values in the longest log of {@link ORDERS}. Ends the brokers and reads their disks, because they may be down. */
+  stored(): string[] {
+    const running = REPLICAS.filter((id) => this.cluster.brokers.has(id));
+    const logs = (running.length > 0 ? running : REPLICAS).map((id) => {
+      const host = this.cluster.host(id);
+      host.kill();
+      const log = host.restart().disk.readFile(`/kafka/${ORDERS.topic}-0/00000000000000000000.log`);
+      return [...(log.toString('latin1').match(VALUES) ?? [])];
+    });
+    return logs.reduce((a, b) => (b.length > a.length ? b : a));
+  }
+
   /** Writes a record as soon as the partition has a leader, without any of the clients that are compared. */
-  async write({ topic, partition }: Place, key: string): Promise<void> {
+  async write(place: Place, key: string): Promise<void> {
+    const { topic, partition } = place;
     const { cluster, sim } = this;
-    const records = keyedBatch({ records: [[key, 'x']], timestamp: Math.floor(sim.epochMs + sim.nowMs) });
-    const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }];
     const isWritten = async (): Promise<boolean> => {
       if (cluster.brokers.size === 0) return false;
       const leader = (await cluster.partitions(topic))[partition]?.leader ?? -1;
       if (!cluster.brokers.has(leader)) return false;
+      const value = messageValue(++this.lastMessage);
+      const records = keyedBatch({ records: [[key, value]], timestamp: Math.floor(sim.epochMs + sim.nowMs) });
+      const topicData = [{ name: topic, partitionData: [{ index: partition, records }] }];
       const { responses } = await cluster.ask(leader, Produce, 9, { acks: -1, timeoutMs: 30_000, topicData });
-      return responses[0]?.partitionResponses[0]?.errorCode === ErrorCode.NONE;
+      const result = responses[0]?.partitionResponses[0];
+      if (result?.errorCode !== ErrorCode.NONE) return false;
+      if (place === ORDERS) this.acknowledged.set(value, Number(result.baseOffset));
+      return true;
     };
     await cluster.until(`${topic} accepts a record`, isWritten, 5 * MAX_WAIT_MS);
   }

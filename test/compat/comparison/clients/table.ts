@@ -8,13 +8,15 @@ const { version } = createRequire(import.meta.url)('kafkajs/package.json') as { 
 
 export const clientsTable = defineTable<ClientsCell, Observed>({
   name: 'clients',
-  shows: 'how long producers and consumers with default settings wait after an event',
+  shows: 'what an event costs producers and consumers with default settings',
   conditions,
   sampleSize: 16,
   peers: [PEER],
   cachedPeers: { [PEER]: version },
   isPossible(cell) {
-    const { only = cell.client, maxWaitMs, inTransaction } = eventOf(cell);
+    const { only = cell.client, maxWaitMs, inTransaction, leaderSettings } = eventOf(cell);
+    // The facade's consumer has a second connection for its long fetches.
+    if (leaderSettings !== undefined && cell.api === 'facade' && cell.client === 'consumer') return false;
     if (inTransaction && (cell.api === 'native' || cell.topic === 'busy')) return false;
     // Minutes of traffic would take too long to simulate.
     return only === cell.client && (maxWaitMs === undefined || cell.topic === 'quiet');
@@ -25,9 +27,14 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
     shutdownMs: slowerByMoreThan(1000),
     abandonsMessage: lessIsBetter,
     abandonsCommit: lessIsBetter,
+    lost: lessIsBetter,
+    repeated: lessIsBetter,
+    reordered: lessIsBetter,
+    connectionsHeld: lessIsBetter,
     newConnections: lessIsBetter,
     // A periodic request can fall on either side of the end of the measurement.
     idleRequestsPerSecond: (value, other) => value > other + 0.25,
+    idleBytesPerSecond: (value, other) => value > 1.1 * other + 25,
   },
   observe: (cell, side, seed) => observe(cell, side, seed) as Promise<Observed>,
   tradeOff(cell, measure, { theirs, side }) {
