@@ -72,7 +72,10 @@ final class ApplicationConnection {
         addresses.put(name, cluster.bootstrapServers());
       }
     }
-    if (!addresses.isEmpty()) System.err.println("INFO The test cluster's address replaces " + addresses.keySet());
+    if (!addresses.isEmpty()) {
+      System.err.println("INFO The test cluster's address replaces " + addresses.keySet()
+          + ". To keep one, set it in the test's inline properties, or in a profile that @ActiveProfiles selects");
+    }
     return new MapPropertySource(SOURCE + "ClientAddresses", addresses) {
       /** A bean, such as a second broker, may have set the placeholder in the application's value by now. */
       @Override
