@@ -96,7 +96,9 @@ function timestampOf(row: Row, name: string): number | undefined {
   if (isNull(value)) return undefined;
   const units = UNITS_PER_MS.get(schema?.name);
   if (units !== undefined && isInteger(value, 64)) return Number(BigInt(value) / units);
-  const zoned = schema?.name === 'io.debezium.time.ZonedTimestamp' ? Date.parse(String(value)) : Number.NaN;
+  // Without an offset, `Date.parse` would use the machine's time zone instead of UTC.
+  const text = String(value).replace(/[T ][\d:.]+$/, '$&Z');
+  const zoned = schema?.name === 'io.debezium.time.ZonedTimestamp' ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(zoned)) throw mismatch(name, 'a timestamp or a timestamptz', value);
   return zoned;
 }

@@ -233,10 +233,10 @@ const keptTicks: object[] = [];
  */
 export function tuneEngineForServer(): void {
   saveCodeCache();
-  setFlagsFromString('--heap-growing-percent=300');
+  setEngineFlag('--heap-growing-percent=300');
   // Node 20 has no mid-tier compiler, and the optimizing one would otherwise start only after about 10,000
   // requests.
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
+  if (process.versions.v8.startsWith('11.')) setEngineFlag('--interrupt-budget=16000');
   process.nextTick(() => keptTicks.push(executionAsyncResource()));
 }
 
@@ -245,10 +245,10 @@ export function tuneEngineForBroker(): void {
   tuneEngineForServer();
   // A request passes many small functions. Twice the default budget saves about a tenth of its time; more mostly
   // adds compilation time and memory.
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=2000');
+  setEngineFlag('--max-inlined-bytecode-size-cumulative=2000');
   // After a burst in which requests had to wait, V8 would allocate their objects in the old generation for good,
   // where they keep request buffers alive until a full GC.
-  setFlagsFromString('--no-allocation-site-pretenuring');
+  setEngineFlag('--no-allocation-site-pretenuring');
 }
 
 /**
@@ -258,5 +258,10 @@ export function tuneEngineForBroker(): void {
  * throughput.
  */
 export function keepYoungGenerationSmall(): void {
-  setFlagsFromString('--semi-space-growth-factor=1');
+  setEngineFlag('--semi-space-growth-factor=1');
+}
+
+/** V8's flags are not stable, and it prints an error for an unknown one. An untested version keeps its defaults. */
+function setEngineFlag(flag: string): void {
+  if (Number.parseInt(process.versions.node, 10) <= 26) setFlagsFromString(flag);
 }

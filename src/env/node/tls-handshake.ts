@@ -279,14 +279,16 @@ function faultOfVerdict(
   const verdict = handleOf(socket)?.verifyError?.();
   if (verdict === null) return undefined;
   const own = new X509Certificate(first);
+  // Validating the chain here instead would skip the checks that only OpenSSL makes, such as that of a CRL.
+  if (verdict === undefined)
+    return badCertificate(peer, own, 'cannot be verified by this runtime: use a supported version of Node');
   const signers = others.map((der) => new X509Certificate(der));
-  const reason = verdict?.message ?? 'it could not be checked';
+  const reason = verdict.message;
   if (trusted.length > 0 && STRICTER_THAN_JAVA.some((pattern) => pattern.test(reason))) {
     return faultOfUnverifiedChain(peer, [own, ...signers], trusted, Date.now());
   }
   // The system's CAs cannot be listed. If OpenSSL built a path to one, it is the last certificate.
-  const isAnchored =
-    trusted.length === 0 && !/issuer|self.signed|first certificate/.test(verdict?.message ?? 'issuer');
+  const isAnchored = trusted.length === 0 && !/issuer|self.signed|first certificate/.test(reason);
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;
   return (
     faultOfChain(peer, [own, ...signers], anchors, Date.now()) ??

@@ -27,7 +27,7 @@ function ownHandle(socket: Socket): TlsTransport {
     endWith(record) {
       socket.write(record);
       // `end` may defer the shutdown, and Node would send its pending output at the end of this turn.
-      if (socket.writableLength === 0) socket._final(() => undefined);
+      if (socket.writableLength === 0 && typeof socket._final === 'function') socket._final(() => undefined);
       else socket.destroy();
     },
   };
