@@ -18,7 +18,8 @@ export const NEARLY_FULL_FACTOR = 1.5;
 export const RESERVE_SETTING = 'streamkeeper.disk.reserve.bytes';
 
 export const LOW_SPACE_REMEDY =
-  'add space, or free it with "streamkeeper topic delete TOPIC" or "streamkeeper topic trim TOPIC --before -1"';
+  'add space, or free it with "streamkeeper topic delete TOPIC" or "streamkeeper topic trim TOPIC --before -1"' +
+  ' (for a compacted topic, lower its max.compaction.lag.ms)';
 
 /**
  * Whether all of a broker's log directories refuse producers. It is not a setting, and DescribeConfigs returns it only by name.
@@ -37,7 +38,8 @@ export const NO_SPACE_REMEDY =
 export function reserveBytesOf(totalBytes: number, setting: number | undefined, logCount = 0): number {
   if (setting !== undefined) return setting;
   if (totalBytes < MIN_VOLUME_BYTES) return 0;
-  const restartBytes = RESTART_BYTES + logCount * RESTART_BYTES_PER_LOG;
+  // Without a limit, many small logs would make a mostly empty volume count as full.
+  const restartBytes = Math.min(totalBytes / 4, RESTART_BYTES + logCount * RESTART_BYTES_PER_LOG);
   return Math.max(4 * MIB, Math.min(64 * MIB, totalBytes / 8), restartBytes);
 }
 

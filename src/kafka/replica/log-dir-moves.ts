@@ -3,6 +3,7 @@ import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { canHaveFuture } from '../log/common/directory-names.ts';
+import { DiskFullError } from '../log/common/disk-space.ts';
 import { LogError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
@@ -27,6 +28,8 @@ interface Move {
   readonly future: UnifiedLog;
   /** The future log has been flushed once and renamed. Little remains to be copied. */
   isReady: boolean;
+  /** The destination had no room for the last chunk, which is not read again until it fits. */
+  refusal?: DiskFullError | undefined;
 }
 
 /**
@@ -196,7 +199,9 @@ export class LogDirMoves {
       });
   }
 
-  private failedStep({ partition, future }: Move, error: unknown): boolean {
+  private failedStep(move: Move, error: unknown): boolean {
+    const { partition, future } = move;
+    if (error instanceof DiskFullError) move.refusal = error;
     this.logFailure(partition.topicPartition, error);
     if (isTransient(error, future)) return false;
     this.end(topicPartitionKey(partition.topicPartition));
@@ -234,6 +239,8 @@ export class LogDirMoves {
       await this.finish(move, log, isCurrent);
       return true;
     }
+    if (move.refusal?.wouldRecur(future.space)) return false;
+    move.refusal = undefined;
     const options = {
       startOffset,
       maxBytes: this.options.maxBytes,

@@ -302,7 +302,7 @@ it('the default reserve grows with the partitions that have records, whose files
   new ClusterSimulation(1, {}).run(1, async (cluster) => {
     const { admin, leave, produce } = await stage(cluster, {});
     const padding = cluster.host(1).env.disk.open('/padding', 'create');
-    padding.write([Buffer.alloc(10_000_000)], 0);
+    padding.write([Buffer.alloc(20_000_000)], 0);
     await admin.createTopics([{ name: 'wide', partitions: 200 }]);
     await leave(4_800_000);
     assert.equal((await produce()).errorCode, ErrorCode.NONE);

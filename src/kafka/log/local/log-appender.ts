@@ -85,7 +85,7 @@ export class LogAppender {
       if (isStored) return;
     } else if (isInternalTopic(topicPartition.topic) || batches.every(({ isControl }) => isControl))
       kind = 'internal';
-    if (!space.hasRoom(kind, records.length)) throw space.refuse(kind, topicPartition);
+    if (!space.hasRoom(kind, records.length)) throw space.refuse(kind, records.length, topicPartition);
   }
 
   private write(analyzed: AnalyzedAppend): void {
@@ -118,6 +118,13 @@ export class LogAppender {
   get mustFreeActiveSegment(): boolean {
     const { space, offsets, local } = this.deps;
     return space.isLow && offsets.logStart === local.logEndOffset && local.segments.active.sizeBytes > 0;
+  }
+
+  /** A full disk refuses the append that would roll a compacted log, and the cleaner skips the active segment. */
+  mustRollForCleaner(nowMs: number): boolean {
+    const { config, segments, logEndOffset } = this.deps.local;
+    if (!config.compact || !this.deps.space.isFull || segments.active.sizeBytes === 0) return false;
+    return segments.active.shouldRoll(config, 0, nowMs, logEndOffset);
   }
 
   /** The active segment, after a roll if this append needs one. */

@@ -1,4 +1,6 @@
 import type { WantedPartition } from '../../../wire/kafka/fetch-session-handler.ts';
+import type { DiskFullError } from '../../log/common/disk-space.ts';
+import type { AppendInfo } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { Partition } from '../partition/partition.ts';
 import type { ReplicationProtocol } from './leader-port.ts';
@@ -31,6 +33,8 @@ export interface Entry extends FollowedPartition {
   settling: boolean;
   /** Offsets behind the leader's high watermark. Undefined before the first response. */
   lag: number | undefined;
+  /** Set from when a full disk refuses fetched records until some are stored, or none is missing. */
+  refusal: DiskFullError | undefined;
 }
 
 /**
@@ -58,7 +62,24 @@ export function entryOf(
     notBeforeMs: 0,
     settling: false,
     lag: undefined,
+    refusal: undefined,
   };
+}
+
+/** Updates the fetch state after a response's records, if any, were appended. */
+export function advance(
+  entry: Entry,
+  info: AppendInfo,
+  highWatermark: number,
+  protocol: ReplicationProtocol,
+): void {
+  const hasRecords = info.lastOffset >= 0;
+  if (hasRecords) {
+    entry.fetchOffset = info.lastOffset + 1;
+    if (protocol.truncatesOnFetch && info.lastLeaderEpoch >= 0) entry.lastFetchedEpoch = info.lastLeaderEpoch;
+  }
+  entry.lag = Math.max(0, highWatermark - entry.fetchOffset);
+  if (hasRecords || isCaughtUp(entry)) entry.refusal = undefined;
 }
 
 /** Whether the request behind a response still matches the partition's fetch state. */
@@ -71,7 +92,11 @@ export function isResponseCurrent(entry: Entry, requested: WantedPartition): boo
   );
 }
 
-export function wantedOf(entry: Entry, { logStartOffset }: UnifiedLog, maxBytes: number): WantedPartition {
+export function wantedOf(
+  entry: Entry,
+  { logStartOffset, space }: UnifiedLog,
+  maxBytes: number,
+): WantedPartition {
   const { topic, partition } = entry.partition.topicPartition;
   const { topicId, fetchOffset, leaderEpoch: currentLeaderEpoch, lastFetchedEpoch } = entry;
   return {
@@ -80,7 +105,8 @@ export function wantedOf(entry: Entry, { logStartOffset }: UnifiedLog, maxBytes:
     partition,
     fetchOffset,
     logStartOffset,
-    maxBytes,
+    // A full follower still fetches, to learn of a trim.
+    maxBytes: entry.refusal?.wouldRecur(space) ? 0 : maxBytes,
     currentLeaderEpoch,
     lastFetchedEpoch,
   };
@@ -88,4 +114,13 @@ export function wantedOf(entry: Entry, { logStartOffset }: UnifiedLog, maxBytes:
 
 export function isCaughtUp({ lag }: Entry): boolean {
   return lag !== undefined && lag <= 0;
+}
+
+/**
+ * When a delayed partition is fetched again. Refused partitions become due together, because a leader adds one batch
+ * to each response even if 0 bytes are requested.
+ */
+export function retryTimeMs({ refusal }: Entry, nowMs: number, backoffMs: number): number {
+  if (refusal === undefined || backoffMs === 0) return nowMs + backoffMs;
+  return (Math.floor(nowMs / backoffMs) + 1) * backoffMs;
 }

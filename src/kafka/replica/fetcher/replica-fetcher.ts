@@ -23,11 +23,13 @@ import { ListOffsetsTimestamp } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
 import {
+  advance,
   type Entry,
   entryOf,
   type FollowedPartition,
   isCaughtUp,
   isResponseCurrent,
+  retryTimeMs,
   wantedOf,
 } from './followed-partition.ts';
 import { FollowerTruncator } from './follower-truncator.ts';
@@ -241,7 +243,7 @@ export class ReplicaFetcher {
   }
 
   private delay(entry: Entry): void {
-    entry.notBeforeMs = this.env.clock.monotonicMs() + this.settings.backoffMs;
+    entry.notBeforeMs = retryTimeMs(entry, this.env.clock.monotonicMs(), this.settings.backoffMs);
   }
 
   /** The leader has a newer epoch. Stops fetching until the controller sends the new state. */
@@ -557,13 +559,8 @@ export class ReplicaFetcher {
       return;
     }
     const info = partition.appendFetched(records, fetched, entry.leaderEpoch);
-    if (info.lastOffset >= 0) {
-      entry.fetchOffset = info.lastOffset + 1;
-      if (this.settings.protocol.truncatesOnFetch && info.lastLeaderEpoch >= 0) {
-        entry.lastFetchedEpoch = info.lastLeaderEpoch;
-      }
-    }
-    entry.lag = Math.max(0, fetched.highWatermark - entry.fetchOffset);
+    advance(entry, info, fetched.highWatermark, this.settings.protocol);
+    if (entry.refusal?.wouldRecur(log.space)) this.delay(entry);
   }
 
   /**
@@ -585,13 +582,14 @@ export class ReplicaFetcher {
     // A full disk is logged once, not for each partition and attempt.
     const level = error instanceof DiskFullError ? 'debug' : 'error';
     this.env.log[level](`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
-    this.resetPosition(entry);
+    this.resetPosition(entry, error instanceof DiskFullError ? error : undefined);
   }
 
   /** Restarts from the log's current state, after the backoff. */
-  private resetPosition(entry: Entry): void {
+  private resetPosition(entry: Entry, refusal?: DiskFullError): void {
     const log = entry.partition.localLog;
     if (log !== undefined) Object.assign(entry, entryOf(entry.key, entry, log, this.settings.protocol));
+    entry.refusal = refusal;
     this.delay(entry);
   }
 }

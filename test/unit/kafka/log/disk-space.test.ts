@@ -36,6 +36,23 @@ it('producers stop at the reserve, followers at half of it, and coordinators las
   assert.deepEqual(await report(65), []);
 });
 
+it('after a refusal, followers resume when producers do, each time', async () => {
+  const { space, report } = volumeOf(TIB);
+  for (let round = 0; round < 2; round++) {
+    await report(100, 31);
+    space.refuse('copy', 100, { topic: 'traces', partition: 0 });
+    assert.deepEqual(await report(63), ['client', 'copy']);
+    assert.deepEqual(await report(65), []);
+  }
+});
+
+it('the reserve for partitions is at most a quarter of the volume', async () => {
+  const { space, report } = volumeOf(32 * MIB);
+  space.logCount = 1000;
+  assert.deepEqual(await report(30, 8), []);
+  assert.deepEqual(await report(7.9), ['client']);
+});
+
 it('nothing is refused for a size that is constant, absent or implausible, or without a reserve', async () => {
   assert.deepEqual(await volumeOf(TIB).report(0, 0), []);
   assert.deepEqual(await volumeOf(TIB).report(1, 1), []);
