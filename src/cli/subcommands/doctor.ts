@@ -20,6 +20,7 @@ import { checkMigration } from '../doctor/migration.ts';
 import { checkPartitions } from '../doctor/partitions.ts';
 import { checkPlatform } from '../doctor/platform.ts';
 import { checkQuorum, queryServers } from '../doctor/quorum.ts';
+import { checkReplicaFiles } from '../doctor/replica-files.ts';
 import { checkSecurity } from '../doctor/security.ts';
 import { checkTimestamps } from '../doctor/timestamps.ts';
 import { compareBrokerClocks, compareOwnClock, compareWithZooKeeper } from '../doctor/zookeeper-view.ts';
@@ -101,6 +102,7 @@ async function examineKafka(
       return [
         ...(areReachable ? await checkLogDirectories(admin, brokerIds) : []),
         ...(areReachable ? await checkDiskSpace(admin, brokerIds) : []),
+        ...(areReachable ? await checkReplicaFiles(admin, brokerIds) : []),
         ...(await checkPartitions(admin, brokerIds)),
         ...(await checkInternalTopics(admin, brokerIds)),
         ...(areReachable ? await checkDeletions(admin) : []),

@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { CoalescedTask } from '../../base/coalesced-task.ts';
 import { ConcurrencyLimiter, mapConcurrently } from '../../base/concurrency-limiter.ts';
+import { INCOMPLETE_LOG_REMEDY, STRAY_LOG_REMEDY } from '../../base/log-directory-status.ts';
 import { isError } from '../../base/realm.ts';
 import type { DiskLock, Volume } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
@@ -255,6 +256,10 @@ export class LogDirectory {
   private noteMissingRecords(log: UnifiedLog, recoveryPoint: number, highWatermark: number): void {
     const { missingRanges: ranges, logEndOffset, directory } = log;
     const key = topicPartitionKey(log.topicPartition);
+    const remedy =
+      ranges.length > 0
+        ? `Older segments are not fetched again automatically: ${INCOMPLETE_LOG_REMEDY}`
+        : 'The broker fetches those records again if the leader has them';
     if (logEndOffset < recoveryPoint) {
       this.findings.shortened.set(key, 'truncated');
       ranges.push({ from: logEndOffset, to: Math.max(recoveryPoint, highWatermark) });
@@ -263,8 +268,7 @@ export class LogDirectory {
     const offsets = ranges.slice(0, LISTED_RANGES).map(({ from, to }) => `${from} to ${to - 1}`);
     if (ranges.length > LISTED_RANGES) offsets.push('and others');
     this.env.log.warn(
-      `Offsets ${offsets.join(', ')} are missing from ${directory}: files may have been removed. ` +
-        'If the leader has them, the broker fetches the partition again once the other replicas are in sync and the disk has room',
+      `Offsets ${offsets.join(', ')} are missing from ${directory}: files may have been removed. ${remedy}`,
     );
   }
 
@@ -285,7 +289,8 @@ export class LogDirectory {
             'log.dirs should contain only logs',
         );
       } else if (parsed.kind === 'delete') this.removeLater(path, 0);
-      else if (parsed.kind === 'stray') log.warn(`Ignoring ${path}: it is marked as ${parsed.kind}`);
+      else if (parsed.kind === 'stray')
+        log.warn(`Ignoring ${path}: it is marked as stray. To free its space, ${STRAY_LOG_REMEDY}`);
       else found.push({ name, key: topicPartitionKey(parsed.topicPartition), parsed });
     }
     return found;

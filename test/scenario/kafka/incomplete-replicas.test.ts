@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { INCOMPLETE_LOG_REMEDY, STRAY_LOG_REMEDY } from '../../../src/base/log-directory-status.ts';
+import { checkReplicaFiles } from '../../../src/cli/doctor/replica-files.ts';
+import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { Site } from '../../compat/comparison/files/site.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../support/kafka/lose-log.ts';
+import { DeleteRecords } from '../../support/kafka/pairs.ts';
 import { sweep } from '../../support/seeds.ts';
 
 const FOLDER = '/kafka/orders-0';
@@ -30,10 +34,20 @@ const segmentsOf = (cluster: ClusterSimulation, id: number) =>
     .map(Number.parseFloat)
     .sort();
 
-async function assertLeadsWithAll(site: Site, unreadable: number) {
+async function doctor(cluster: ClusterSimulation) {
+  await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers: 'broker-1:9092' });
+  const findings = await checkReplicaFiles(admin, [...cluster.brokers.keys()]);
+  return findings.map(({ verdict, message, remedy }) => [verdict, message, remedy]);
+}
+
+const hasLogged = ({ sim }: ClusterSimulation, ...parts: string[]) =>
+  sim.logLines.some(({ text }) => parts.every((part) => text.includes(part)));
+
+/** After a preferred election, all replicas are in sync. */
+async function assertElects(site: Site, { leader, unreadable }: { leader: number; unreadable: number }) {
   await site.electPreferred();
   const [state] = await site.cluster.partitions('orders');
-  assert.deepEqual([state?.leader, state?.isr.toSorted()], [1, state?.replicas]);
+  assert.deepEqual([state?.leader, state?.isr.toSorted()], [leader, state?.replicas]);
   assert.equal(await site.countUnreadable(), unreadable);
 }
 
@@ -46,12 +60,25 @@ for (const [lost, names, offsets] of sweep(
   2,
 )) {
   describe(`a replica without ${lost}`, () => {
-    it('fetches them before it leads', () =>
+    it('gives up leadership at each election, until the operator follows the remedy of the log and the doctor', () =>
       withOrders([1, 2, 3], async (site, cluster) => {
         await cluster.stop(1);
         remove(cluster, 1, names);
         await site.start(1);
-        await assertLeadsWithAll(site, 0);
+        const kept = segmentsOf(cluster, 1);
+        for (let round = 0; round < 2; round++) await assertElects(site, { leader: 2, unreadable: 0 });
+        assert.deepEqual(segmentsOf(cluster, 1), kept);
+        assert.ok(hasLogged(cluster, `Offsets ${offsets} are missing from ${FOLDER}`, INCOMPLETE_LOG_REMEDY));
+        assert.ok(hasLogged(cluster, 'Giving up the leadership of orders-0', INCOMPLETE_LOG_REMEDY));
+        assert.deepEqual(await doctor(cluster), [
+          ['warning', `broker 1: older segments are missing from ${FOLDER}`, INCOMPLETE_LOG_REMEDY],
+        ]);
+
+        await cluster.stop(1);
+        removeTree(cluster.host(1).disk, FOLDER);
+        await site.start(1);
+        await assertElects(site, { leader: 1, unreadable: 0 });
+        assert.deepEqual(await doctor(cluster), []);
       }));
 
     it('leads while it is alone, and keeps its new records when a complete replica takes over', () =>
@@ -63,7 +90,7 @@ for (const [lost, names, offsets] of sweep(
         assert.deepEqual([site.failedWrites, await site.countUnreadable()], [0, 2]);
         await site.restart();
         await site.start(2);
-        await assertLeadsWithAll(site, 0);
+        await assertElects(site, { leader: 2, unreadable: 0 });
       }));
 
     it('serves the rest if it is the only one, and names the offsets', () =>
@@ -71,7 +98,7 @@ for (const [lost, names, offsets] of sweep(
         await cluster.stop(1);
         remove(cluster, 1, names);
         await site.start(1);
-        await assertLeadsWithAll(site, 2);
+        await assertElects(site, { leader: 1, unreadable: 2 });
         const warning = `Offsets ${offsets} are missing from ${FOLDER}`;
         assert.ok(cluster.sim.logLines.some(({ text }) => text.startsWith(warning)));
       }));
@@ -84,12 +111,12 @@ it('replicas that lack different segments stay in sync, and each keeps what it h
     remove(cluster, 1, [segment(0)]);
     remove(cluster, 2, [segment(3)]);
     for (const id of [1, 2]) await site.start(id);
-    await assertLeadsWithAll(site, 1);
+    await assertElects(site, { leader: 1, unreadable: 1 });
     assert.deepEqual(segmentsOf(cluster, 1), [1, 2, 3, 4, 5]);
     assert.deepEqual(segmentsOf(cluster, 2), [0, 1, 2, 4, 5]);
   }));
 
-it('an incomplete replica follows but does not lead while a third one is down, and keeps its old files afterwards', () =>
+it('an incomplete replica follows but does not lead while a third one is down', () =>
   withOrders([1, 2, 3], async (site, cluster) => {
     for (const id of [3, 1]) await cluster.stop(id);
     remove(cluster, 1, [segment(0)]);
@@ -98,10 +125,31 @@ it('an incomplete replica follows but does not lead while a third one is down, a
     const [state] = await cluster.partitions('orders');
     assert.deepEqual([state?.leader, state?.isr.toSorted()], [2, [1, 2]]);
     assert.deepEqual(segmentsOf(cluster, 1), [1, 2, 3, 4, 5]);
-    await site.start(3);
-    await assertLeadsWithAll(site, 0);
-    const kept = [...cluster.host(1).disk.tree.files('/kafka')].filter(([path]) =>
-      /-stray.*\.log$/.test(path),
-    );
-    assert.equal(kept.length, 5);
+  }));
+
+it('an incomplete replica leads again when the log start has passed the missing offsets', () =>
+  withOrders([1, 2], async (site, cluster) => {
+    await cluster.stop(1);
+    remove(cluster, 1, [segment(0)]);
+    await site.start(1);
+    await assertElects(site, { leader: 2, unreadable: 0 });
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, offset: 1 }] }];
+    await cluster.ask(2, DeleteRecords, 1, { topics, timeoutMs: 5000 });
+    await assertElects(site, { leader: 1, unreadable: 1 });
+    assert.deepEqual(await doctor(cluster), []);
+  }));
+
+it("the log and the doctor name -stray directories until they are deleted, and the doctor omits KRaft's", () =>
+  withOrders([1], async (site, cluster) => {
+    const strays = Array.from({ length: 9 }, (_, partition) => `/kafka/clicks-${partition}.0a-stray`);
+    for (const path of [...strays, '/kafka/__cluster_metadata-0.0a-stray'])
+      cluster.host(1).env.disk.makeDirectory(path);
+    await site.restart();
+    for (const path of strays) assert.ok(hasLogged(cluster, path, STRAY_LOG_REMEDY));
+    const listed = `${strays.slice(0, 8).join(', ')} and 1 more, which the broker's log names`;
+    assert.deepEqual(await doctor(cluster), [
+      ['warning', `broker 1: unused logs take disk space in ${listed}`, STRAY_LOG_REMEDY],
+    ]);
+    for (const path of strays) removeTree(cluster.host(1).disk, path);
+    assert.deepEqual(await doctor(cluster), []);
   }));

@@ -1,4 +1,3 @@
-import { DISK_FULL_KEY } from '../../../base/disk-reserve.ts';
 import { saslHandshakeHandler } from '../../api/17-sasl-handshake.ts';
 import { describeAclsHandler } from '../../api/29-describe-acls.ts';
 import { createAclsHandler } from '../../api/30-create-acls.ts';
@@ -22,7 +21,7 @@ import { describeTopicPartitionsHandler } from '../../api/75-describe-topic-part
 import type { Handler } from '../../api/common/handler.ts';
 import { ConfigAdmin } from '../../api/configs/config-admin.ts';
 import { ConfigAlterations } from '../../api/configs/config-alterations.ts';
-import type { ConfigEntry, ConfigRules } from '../../api/configs/config-rules.ts';
+import type { ConfigRules } from '../../api/configs/config-rules.ts';
 import { ClientQuotaAdmin } from '../../api/quotas/client-quota-admin.ts';
 import { ScramAdmin } from '../../api/scram/scram-admin.ts';
 import {
@@ -32,7 +31,6 @@ import {
   replaceTopicConfigs,
 } from '../../config/alter-configs.ts';
 import {
-  ConfigSource,
   describeBroker,
   describeBrokerDefaults,
   describeGroup,
@@ -42,6 +40,7 @@ import { hasGroupConfigs } from '../../config/group-rules.ts';
 import { hasKafka4Rule } from '../../config/kafka4-rules.ts';
 import { type BrokerAlterationDependencies, brokerAlterations } from './broker-alterations.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
+import { statusEntries } from './status-entries.ts';
 
 /** Binds the config rules to the broker's configuration at the time of each call. */
 export function configRules(deps: BrokerAlterationDependencies): ConfigRules {
@@ -91,7 +90,7 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
       ...rules,
       describeBroker: (options) => [
         ...rules.describeBroker(options),
-        ...(options.keys?.includes(DISK_FULL_KEY) ? [diskFullEntry(deps)] : []),
+        ...statusEntries(deps, options.keys ?? []),
       ],
     },
     loggers: deps.loggers,
@@ -104,19 +103,6 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
     incrementalAlterConfigsHandler({ configAdmin, configsApplied }),
     ...(rules.hasGroups() ? [listConfigResourcesHandler({ metadata, configuredGroups })] : []),
   ];
-}
-
-function diskFullEntry({ logs }: HandlerDependencies): ConfigEntry {
-  const isFull = logs.liveLogDirs.every((logDir) => logs.space.of(logDir).isFull);
-  return {
-    name: DISK_FULL_KEY,
-    value: String(isFull),
-    readOnly: true,
-    configSource: ConfigSource.default,
-    isSensitive: false,
-    synonyms: [],
-    documentation: null,
-  };
 }
 
 function userHandlers({

@@ -1,4 +1,5 @@
 import { CoalescedTask } from '../../../base/coalesced-task.ts';
+import { INCOMPLETE_LOG_REMEDY } from '../../../base/log-directory-status.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
@@ -27,9 +28,9 @@ export interface IncompleteReplicasDependencies {
 
 interface Incomplete extends TopicPartition {
   /**
-   * - `unchecked`: it takes no role beside another in-sync replica, which has not been asked yet.
-   * - `serving`: it leads because no complete replica can, or it follows and cannot be fetched again yet.
-   * - `offline`: it fails LeaderAndIsr, so that any controller, Apache's too, removes it from the ISR.
+   * - `unchecked`: it was elected, and takes no role until the other in-sync replicas have been asked.
+   * - `serving`: it follows, or it leads because no complete replica can.
+   * - `offline`: it fails LeaderAndIsr, so that any controller, Apache's too, elects another leader.
    */
   phase: keyof typeof RESULTS;
   /** The last LeaderAndIsr has named it as the leader. */
@@ -37,8 +38,8 @@ interface Incomplete extends TopicPartition {
 }
 
 /**
- * Repairs replicas whose logs lack older segments. Such a log has its newest records, so it is safe to lead with, but
- * clients could not read the others. It serves only until a complete replica is in sync, and is then fetched again.
+ * Hands over the leadership of replicas whose logs lack older segments. Such a log has its newest records, so it is safe to
+ * lead with, but clients could not read the others. The replica leads only until a complete one is in sync, and then follows.
  */
 export class IncompleteReplicas {
   private readonly deps: IncompleteReplicasDependencies;
@@ -51,12 +52,12 @@ export class IncompleteReplicas {
     this.deps = deps;
     for (const { missingRanges, topicPartition } of deps.logs.allLogs()) {
       if (missingRanges.length > 0)
-        this.replicas.set(topicPartitionKey(topicPartition), { phase: 'unchecked', ...topicPartition });
+        this.replicas.set(topicPartitionKey(topicPartition), { phase: 'serving', ...topicPartition });
     }
     if (this.replicas.size === 0) return;
     const checkSoon = (): void => {
       this.checks.run().catch((error: unknown) => {
-        deps.env.log.error('cannot repair the replicas that lack segments; retrying', { error });
+        deps.env.log.error('cannot check the replicas that lack segments; retrying', { error });
       });
     };
     const timer = deps.env.timers.every(CHECK_INTERVAL_MS, checkSoon);
@@ -78,8 +79,9 @@ export class IncompleteReplicas {
     const leads = state.leader === this.deps.brokerId;
     if (leads && !replica.leads && replica.phase === 'serving') replica.phase = 'unchecked';
     replica.leads = leads;
-    if (this.sourcesOf(state).length > 0) return RESULTS[replica.phase];
-    if (state.leader >= 0) replica.phase = 'serving';
+    const hasOtherLeader = state.leader >= 0 && !leads;
+    if (hasOtherLeader || this.successorsOf(state).length > 0) return RESULTS[replica.phase];
+    if (leads) replica.phase = 'serving';
     else if (replica.phase === 'offline') replica.phase = 'unchecked';
     return undefined;
   }
@@ -98,39 +100,33 @@ export class IncompleteReplicas {
     return this.deps.metadata.image.partition(topic, partition);
   }
 
-  /** The brokers from which the log could be fetched: the leader, or those that could replace this one as the leader. */
-  private sourcesOf({ leader, isr }: Pick<PartitionImage, 'leader' | 'isr'>): number[] {
-    const { brokerId, logs } = this.deps;
-    // No log can be created while a directory is offline.
-    if (leader < 0 || logs.offlineLogDirs.length > 0) return [];
-    return leader === brokerId ? isr.filter((id) => id !== brokerId) : [leader];
+  /** The brokers that could replace this one as the leader. None if it does not lead. */
+  private successorsOf({ leader, isr }: Pick<PartitionImage, 'leader' | 'isr'>): number[] {
+    const { brokerId } = this.deps;
+    return leader === brokerId ? isr.filter((id) => id !== brokerId) : [];
   }
 
   private async check(): Promise<void> {
-    const { replicaEnds, askController, brokerId } = this.deps;
+    const { replicaEnds, askController } = this.deps;
     const queries = [...this.replicas.values()].map((replica) => {
       const state = this.stateOf(replica);
-      const brokerIds = state?.replicas.includes(brokerId) === true ? this.sourcesOf(state) : [];
-      return { replica, state, brokerIds, ...replica };
+      return { replica, state, brokerIds: state === undefined ? [] : this.successorsOf(state), ...replica };
     });
     const starts = await replicaEnds.startsOf(queries, QUERY_TIMEOUT_MS);
     let needsRoles = false;
-    try {
-      for (const [index, { replica, state }] of queries.entries()) {
-        // New metadata has queued another check.
-        if (this.replicas.size === 0 || this.stateOf(replica)?.partitionEpoch !== state?.partitionEpoch)
-          continue;
-        if (await this.advance(replica, starts[index] ?? [])) needsRoles = true;
-      }
-    } finally {
-      if (needsRoles) askController();
+    for (const [index, { replica, state }] of queries.entries()) {
+      // New metadata has queued another check.
+      if (this.replicas.size === 0 || this.stateOf(replica)?.partitionEpoch !== state?.partitionEpoch)
+        continue;
+      if (this.advance(replica, starts[index] ?? [])) needsRoles = true;
     }
+    if (needsRoles) askController();
     if (this.replicas.size === 0) this.close();
   }
 
-  /** `starts` are the log start offsets of the complete sources. Returns whether the controller must resend the role. */
-  private async advance(replica: Incomplete, starts: readonly number[]): Promise<boolean> {
-    const { env, brokerId, logs, resign } = this.deps;
+  /** `starts` are the log start offsets of the complete successors. Returns whether the controller must resend the role. */
+  private advance(replica: Incomplete, starts: readonly number[]): boolean {
+    const { env, brokerId, resign } = this.deps;
     const key = topicPartitionKey(replica);
     const log = this.logOf(replica);
     const state = this.stateOf(replica);
@@ -140,31 +136,20 @@ export class IncompleteReplicas {
       return wasWithheld;
     }
     if (state === undefined || (state.leader < 0 && replica.phase === 'unchecked')) return false;
-    const hasSource = log.missingRanges.some(({ to }) => starts.some((start) => start < to));
-    if (!hasSource || (state.leader !== brokerId && !this.mayFetchAgain(log, state))) {
+    const hasSuccessor = log.missingRanges.some(({ to }) => starts.some((start) => start < to));
+    if (!hasSuccessor) {
       replica.phase = 'serving';
       return wasWithheld;
     }
-    const hasLeft = replica.phase === 'offline' && state.offlineReplicas.includes(brokerId);
+    const wasOffline = replica.phase === 'offline';
+    if (!wasOffline) {
+      env.log.warn(
+        `Giving up the leadership of ${key}, because older segments are missing from ${log.directory}. ` +
+          `To repair the replica: ${INCOMPLETE_LOG_REMEDY}`,
+      );
+    }
     replica.phase = 'offline';
     resign(log.topicPartition);
-    if (!hasLeft || state.isr.includes(brokerId)) return !hasLeft;
-    env.log.warn(
-      `Fetching ${key} again from broker ${state.leader}, which has the records that are missing here`,
-    );
-    logs.preferLogDir(replica, log.logDir);
-    // The leader may fail meanwhile, or lack other segments without knowing it.
-    await logs.setAside(log.topicPartition);
-    this.replicas.delete(key);
-    return true;
-  }
-
-  /** Whether the partition can do without this replica for a while, and the disk has room for a larger copy. */
-  private mayFetchAgain(log: UnifiedLog, { isr, replicas }: PartitionImage): boolean {
-    const { brokerId, logs } = this.deps;
-    if (isr.filter((id) => id !== brokerId).length < Math.min(2, replicas.length - 1)) return false;
-    return logs
-      .describe()
-      .some(({ logDir, usableBytes }) => logDir === log.logDir && usableBytes >= 2 * log.sizeBytes);
+    return !wasOffline || !state.offlineReplicas.includes(brokerId);
   }
 }

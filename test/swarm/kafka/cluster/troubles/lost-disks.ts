@@ -100,7 +100,7 @@ const deletedLog: Trouble = {
   },
 };
 
-/** A stopped broker loses its oldest segment. No replica may end without those records. */
+/** A stopped broker loses its oldest segment, and the operator follows the remedy. No replica may end without those records. */
 const missingSegments: Trouble = {
   ...lostDisk,
   name: 'an old segment that disappears while its broker is stopped',
@@ -118,10 +118,16 @@ const missingSegments: Trouble = {
     removeTree(disk, `${logDir}/${topicPartitionKey(target)}/${offsetFileName(0, '.log')}`);
     await stage.start(victim, RECOVERY_MS);
     await stage.until(() => stage.isInSync(victim, target), RECOVERY_MS);
+    await stage.pause(0, 3000);
+    await stage.stop(victim);
+    await stage.until(() => !stage.isInSync(victim, target), RECOVERY_MS);
+    removeTree(disk, `${logDir}/${topicPartitionKey(target)}`);
+    await stage.start(victim, RECOVERY_MS);
+    await stage.until(() => stage.isInSync(victim, target), RECOVERY_MS);
     const start = stage.logOf(victim, target)?.logStartOffset ?? 0;
     if (start > 0)
       throw new InvariantViolation(
-        'an in-sync replica lacks no segment',
+        'a replica that was fetched again lacks no segment',
         `broker ${victim} starts at offset ${start}`,
       );
   },

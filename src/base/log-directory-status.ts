@@ -1,0 +1,23 @@
+/*
+ * What a broker tells `doctor` about its log directories. The keys are not settings, and DescribeConfigs returns them only by
+ * name. Each value is a `PathList` in JSON.
+ */
+
+export interface PathList {
+  readonly count: number;
+  /** The first few, because a string of the protocol has at most 32 KiB. */
+  readonly paths: readonly string[];
+}
+
+/** The directories of the logs that lack older segments. */
+export const INCOMPLETE_LOGS_KEY = 'streamkeeper.logs.incomplete';
+
+/** The `-stray` directories of partitions. */
+export const STRAY_LOGS_KEY = 'streamkeeper.logs.stray';
+
+export const INCOMPLETE_LOG_REMEDY =
+  "if the partition's leader is another broker that lacks no segments, stop this broker, delete the partition's directory, " +
+  'and start the broker, which then fetches the whole partition; otherwise keep the directory';
+
+export const STRAY_LOG_REMEDY =
+  'delete a -stray directory when its partition is in sync and you do not need its records; the broker can keep running';

@@ -1,0 +1,55 @@
+import { DISK_FULL_KEY } from '../../../base/disk-reserve.ts';
+import { INCOMPLETE_LOGS_KEY, type PathList, STRAY_LOGS_KEY } from '../../../base/log-directory-status.ts';
+import type { ConfigEntry } from '../../api/configs/config-rules.ts';
+import { ConfigSource } from '../../config/describe-configs.ts';
+import { METADATA_LOG, parseDirectoryName } from '../../log/common/directory-names.ts';
+import type { HandlerDependencies } from './handler-dependencies.ts';
+
+type Dependencies = Pick<HandlerDependencies, 'env' | 'logs'>;
+
+const LISTED_PATHS = 8;
+const READERS = {
+  [DISK_FULL_KEY]: isDiskFull,
+  [INCOMPLETE_LOGS_KEY]: incompleteLogs,
+  [STRAY_LOGS_KEY]: strayLogs,
+};
+
+/** The read-only entries that DescribeConfigs returns for a broker only if the request names them. */
+export function statusEntries(deps: Dependencies, keys: readonly string[]): ConfigEntry[] {
+  return Object.entries(READERS)
+    .filter(([name]) => keys.includes(name))
+    .map(([name, read]) => ({
+      name,
+      value: JSON.stringify(read(deps)),
+      readOnly: true,
+      configSource: ConfigSource.default,
+      isSensitive: false,
+      synonyms: [],
+      documentation: null,
+    }));
+}
+
+function isDiskFull({ logs }: Dependencies): boolean {
+  return logs.liveLogDirs.every((logDir) => logs.space.of(logDir).isFull);
+}
+
+function incompleteLogs({ logs }: Dependencies): PathList {
+  const incomplete = [...logs.allLogs()].filter(({ missingRanges }) => missingRanges.length > 0);
+  return pathList(incomplete.map(({ directory }) => directory));
+}
+
+/** Omits KRaft's old metadata log, which a migration keeps for `--undo`. */
+function strayLogs({ env, logs }: Dependencies): PathList {
+  return pathList(
+    logs.liveLogDirs.flatMap((logDir) =>
+      env.disk
+        .list(logDir)
+        .filter((name) => parseDirectoryName(name)?.kind === 'stray' && !name.startsWith(`${METADATA_LOG}.`))
+        .map((name) => `${logDir}/${name}`),
+    ),
+  );
+}
+
+function pathList(paths: readonly string[]): PathList {
+  return { count: paths.length, paths: paths.toSorted().slice(0, LISTED_PATHS) };
+}
