@@ -44,10 +44,18 @@ export const VOLUMES = {
   '16 MB, reported as 1 TB': { ...SMALL, report: () => ({ totalBytes: TIB, usableBytes: TIB }) },
 } satisfies Record<string, VolumeKind>;
 
+/** The partitions of the topic that fills the volume, and those of another topic with one record each. */
+export const TOPICS = {
+  'one partition': { partitions: 1, smallPartitions: 0 },
+  'eight partitions': { partitions: 8, smallPartitions: 0 },
+  'beside 480 small partitions': { partitions: 1, smallPartitions: 480 },
+};
+
 export const conditions = {
   cluster: namesOf(CLUSTERS),
   directories: namesOf(DIRECTORIES),
   volume: namesOf(VOLUMES),
+  topic: namesOf(TOPICS),
   filled: [
     'slowly',
     'at full speed',
@@ -55,12 +63,37 @@ export const conditions = {
     "by a follower's catch-up",
     'by another program',
     'by another program, to the last byte',
+    'by a temporary file',
   ],
-  freed: ['by deletion', 'by trim', 'by retention', 'by deletion after a restart'],
+  freed: ['by deletion', 'by trim', 'by retention', 'by deletion after a restart', 'by compaction'],
 } as const;
 
 export type DiskCell = { readonly [Name in keyof typeof conditions]: (typeof conditions)[Name][number] };
 
 export function fills({ volume }: DiskCell): boolean {
   return VOLUMES[volume].writtenBytes > VOLUMES[volume].freeBytes;
+}
+
+/** Conditions that are slow, or that concern one mechanism, run only on the small volume and on few clusters. */
+export function isPossible(cell: DiskCell): boolean {
+  const { cluster, directories, volume, topic, filled, freed } = cell;
+  const isSingle = cluster === 'one broker with ZooKeeper';
+  const isSmall = directories === 'one' && volume === '16 MB';
+  const isFast = filled === 'at full speed';
+  if (topic === 'beside 480 small partitions') {
+    const isMostlyFree = directories === 'one' && volume === '16 MB, with little data';
+    return isSingle && isFast && (isSmall || isMostlyFree) && freed === 'by deletion after a restart';
+  }
+  if (topic === 'eight partitions')
+    return (
+      cluster === 'a follower of three' &&
+      isSmall &&
+      isFast &&
+      (freed === 'by deletion' || freed === 'by trim')
+    );
+  if (freed === 'by compaction') return (isSingle || cluster === 'all three') && isSmall && isFast;
+  if (filled === 'by a temporary file')
+    return cluster === 'the leader of three' && isSmall && freed === 'by deletion';
+  if (filled === "by a follower's catch-up") return !isSingle;
+  return !filled.startsWith('by another program') || fills(cell);
 }

@@ -15,6 +15,8 @@ export class LimitedVolume {
   foreignBytes = 0;
   /** Changes what `statfs` returns. */
   report = (volume: Volume): Volume => volume;
+  /** What may be written before the files are counted again, which is slow with many partitions. */
+  private uncheckedBytes = 0;
   private readonly totalBytes: number;
   private readonly mounts = new Map<string, { host: SimHost; directory: string }>();
 
@@ -22,17 +24,23 @@ export class LimitedVolume {
     this.totalBytes = totalBytes;
   }
 
-  get freeBytes(): number {
-    let used = this.foreignBytes;
+  /** What the servers use. */
+  get usedBytes(): number {
+    let used = 0;
     for (const { host, directory } of this.mounts.values())
       for (const [, file] of host.disk.tree.files(directory))
         used += inBlocks(Math.min(file.size, file.allocatedBytes));
-    return Math.max(0, this.totalBytes - used);
+    return used;
+  }
+
+  get freeBytes(): number {
+    return Math.max(0, this.totalBytes - this.foreignBytes - this.usedBytes);
   }
 
   /** Another program takes or returns space, so that this much is free. */
   leave(freeBytes: number): void {
     this.foreignBytes += this.freeBytes - freeBytes;
+    this.uncheckedBytes = 0;
   }
 
   /** Returns an environment of `host` in which `directory` is on this volume. */
@@ -56,13 +64,21 @@ export class LimitedVolume {
     return { ...env, disk: Object.create(mounted, { volumeAsync: { value: volumeAsync } }) };
   }
 
+  private fits(bytes: number): boolean {
+    this.uncheckedBytes -= bytes;
+    if (this.uncheckedBytes >= 0) return true;
+    const leftBytes = this.freeBytes - bytes;
+    this.uncheckedBytes = leftBytes / 4;
+    return leftBytes >= 0;
+  }
+
   private limited(file: DiskFile): DiskFile {
     const check = (chunks: readonly Uint8Array[], position: number): void => {
       const end = chunks.reduce((sum, { length }) => sum + length, position);
       // ZooKeeper fills a sparse file with zeros in whole blocks, and then overwrites them.
       const isOverwrite = end <= file.size() && end - position < BLOCK_BYTES;
       const neededBytes = isOverwrite ? 0 : inBlocks(end) - inBlocks(position);
-      if (neededBytes === 0 || neededBytes <= this.freeBytes) return;
+      if (neededBytes === 0 || this.fits(neededBytes)) return;
       file.write([Buffer.concat(chunks).subarray(0, this.freeBytes)], position);
       throw new FileSystemError('ENOSPC', `no space left for ${file.path}`);
     };

@@ -1,11 +1,13 @@
-import { reserveBytesOf } from '../../../../src/base/disk-reserve.ts';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import type { ClusterSimulation, Servers } from '../../../support/kafka/cluster-simulation.ts';
-import { Fetch } from '../../../support/kafka/pairs.ts';
+import { keyedBatch } from '../../../support/kafka/compaction.ts';
+import { Fetch, Produce } from '../../../support/kafka/pairs.ts';
+import { sentBytesPerSecond } from '../../../support/sent-bytes.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
 import { importFrom, type Side } from '../table.ts';
-import { CLUSTERS, type DiskCell, fills, MIB, VOLUMES } from './conditions.ts';
+import { CLUSTERS, type DiskCell, fills, MIB, TOPICS, VOLUMES } from './conditions.ts';
 import { Site } from './site.ts';
 
 export type Observed = {
@@ -21,11 +23,16 @@ export type Observed = {
   readonly writesOtherTopic: boolean;
   /** To every partition of a new topic with one replica. */
   readonly writesNewTopic: boolean;
-  /** The running brokers that could take those writes without the bytes of a reserve. */
-  readonly brokersWithRoom: number;
+  /** KAFKA_STORAGE_ERROR, which some clients do not retry, while a temporary file takes only the leader's reserve. */
+  readonly storageErrors: number | undefined;
+  /** What all hosts send while the disk is full and no client writes or reads. */
+  readonly idleBytesPerSecond: number;
   /** After the large topic's records are removed, within {@link TIMEOUT_MS}. */
   readonly resumes: boolean;
+  /** In every partition of both topics. */
   readonly returnsToFullIsr: boolean;
+  /** On the fullest volume, after space was freed. */
+  readonly usedBytes: number;
   readonly exits: number;
   readonly warningWithoutCause: boolean;
 };
@@ -39,8 +46,8 @@ const OTHER = 'orders';
 /** The clients and the operator of one cell. */
 class Users {
   readonly admin: Admin;
-  /** The acknowledged offsets of the large topic. */
-  readonly offsets: number[] = [];
+  /** The acknowledged partitions and offsets of the large topic. */
+  readonly offsets: string[] = [];
   private readonly cluster: ClusterSimulation;
   private readonly bootstrapServers: string;
 
@@ -70,10 +77,10 @@ class Users {
     return this.succeeds(this.producer().send({ topic: OTHER, value: 'an order' }));
   }
 
-  async writesNewTopic(): Promise<boolean> {
+  async writesNewTopic(name = 'new', partitions = 6): Promise<boolean> {
     const topic = {
-      name: 'new',
-      partitions: 6,
+      name,
+      partitions,
       replicationFactor: 1,
       configs: { 'min.insync.replicas': '1' },
     };
@@ -98,25 +105,43 @@ class Users {
   }
 
   /** Returns the longest pause, or undefined if a write has failed. */
-  async fill(bytes: number, { filled }: DiskCell): Promise<number | undefined> {
+  async fill(bytes: number, { filled, topic }: DiskCell): Promise<number | undefined> {
     const { sim } = this.cluster;
     const producer = this.producer(filled === 'at full speed with acks=1' ? { acks: 1 } : {});
     const length = filled.startsWith('at full speed') ? 8 : 1;
     let longestMs = 0;
     for (let sent = 0; sent < bytes; sent += length * VALUE.length) {
       const startedMs = sim.nowMs;
-      const sends = Array.from({ length }, () => producer.send({ topic: LARGE, value: VALUE }));
+      const sends = Array.from({ length }, (_, index) =>
+        producer.send({
+          topic: LARGE,
+          partition: index % TOPICS[topic].partitions,
+          key: 'key',
+          value: VALUE,
+        }),
+      );
       if (!(await this.succeeds(Promise.all(sends)))) return undefined;
-      for (const { offset } of await Promise.all(sends)) if (offset >= 0) this.offsets.push(offset);
+      for (const { partition, offset } of await Promise.all(sends))
+        if (offset >= 0) this.offsets.push(`${partition}:${offset}`);
       longestMs = Math.max(longestMs, Math.round(sim.nowMs - startedMs));
       if (filled === 'slowly') await sim.advance(200);
     }
     return longestMs;
   }
 
-  free({ freed }: DiskCell): PromiseLike<unknown> {
+  free({ freed, topic }: DiskCell): PromiseLike<unknown> {
     const { admin } = this;
-    if (freed === 'by trim') return admin.deleteRecords([{ topic: LARGE, partition: 0, beforeOffset: -1 }]);
+    const trim = (_: unknown, partition: number) => ({ topic: LARGE, partition, beforeOffset: -1 });
+    if (freed === 'by trim')
+      return admin.deleteRecords(Array.from({ length: TOPICS[topic].partitions }, trim));
+    if (freed === 'by compaction')
+      return admin.alterConfigs([
+        {
+          type: 'TOPIC',
+          name: LARGE,
+          configs: { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '1000' },
+        },
+      ]);
     if (freed !== 'by retention') return admin.deleteTopics([LARGE]);
     return admin.alterConfigs([{ type: 'TOPIC', name: LARGE, configs: { 'retention.ms': '1000' } }]);
   }
@@ -125,6 +150,7 @@ class Users {
 async function fillDisks(site: Site, users: Users, cell: DiskCell): Promise<number | undefined> {
   const { cluster, volumes } = site;
   const { writtenBytes, freeBytes } = VOLUMES[cell.volume];
+  if (cell.filled === 'by a temporary file') return users.fill(MIB, cell);
   if (cell.filled.startsWith('by another program')) {
     await users.fill(2 * MIB, cell);
     for (const volume of volumes.values())
@@ -140,17 +166,31 @@ async function fillDisks(site: Site, users: Users, cell: DiskCell): Promise<numb
   return waitMs;
 }
 
-function hasRoom({ volumes }: Site, cell: DiskCell, id: number): boolean {
-  const volume = volumes.get(id);
-  if (volume === undefined || cell.directories === 'two on separate volumes') return true;
-  return volume.freeBytes >= reserveBytesOf(VOLUMES[cell.volume].totalBytes, undefined);
+/** Takes the reserve for a moment, and counts the storage errors of the writes to broker 1 meanwhile. */
+async function writeBesideTemporaryFile({ cluster, volumes }: Site): Promise<number> {
+  const timestamp = Math.floor(cluster.sim.epochMs + cluster.sim.nowMs);
+  const records = keyedBatch({ records: [['key', 'x'.repeat(MIB / 16)]], timestamp });
+  const topicData = [{ name: LARGE, partitionData: [{ index: 0, records }] }];
+  const client = await cluster.connect(1);
+  for (const volume of volumes.values()) volume.leave(3.5 * MIB);
+  let errors = 0;
+  for (let count = 0; count < 24; count++) {
+    const { responses } = await client.call(Produce, 9, { acks: 1, timeoutMs: TIMEOUT_MS, topicData });
+    if (responses[0]?.partitionResponses[0]?.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) errors += 1;
+  }
+  client.destroy();
+  for (const volume of volumes.values()) volume.foreignBytes = 0;
+  return errors;
 }
 
 async function play(site: Site, cell: DiskCell): Promise<Observed> {
   const { cluster } = site;
   const { ids, limited } = CLUSTERS[cell.cluster];
   for (const id of ids) await site.start(id);
-  for (const topic of [LARGE, OTHER]) await cluster.createTopic(topic, [ids]);
+  const { partitions, smallPartitions } = TOPICS[cell.topic];
+  const configs = { 'cleanup.policy': cell.freed === 'by compaction' ? 'compact' : 'delete' };
+  await cluster.createTopic(LARGE, new Array(partitions).fill(ids), configs);
+  await cluster.createTopic(OTHER, [ids]);
   const users = new Users(cluster, ids);
   await users.writes();
   const transactional = users.producer({ transactionalId: 'billing', transactionTimeoutMs: 600_000 });
@@ -162,19 +202,26 @@ async function play(site: Site, cell: DiskCell): Promise<Observed> {
   // A single broker creates the offsets topic when its disk is full. Release 6 could not with two brokers of three.
   if (ids.length > 1) await commit();
 
+  if (smallPartitions > 0) {
+    await users.writesNewTopic('cases', smallPartitions);
+    await cluster.sim.advance(6000);
+  }
+  const storageErrors =
+    cell.filled === 'by a temporary file' ? await writeBesideTemporaryFile(site) : undefined;
   const longestWaitMs = await fillDisks(site, users, cell);
-  await cluster.sim.advance(6000);
+  await cluster.sim.advance(8000);
   const whileFull = {
     takesAllRecords: longestWaitMs !== undefined,
     longestWaitMs,
     overwrittenRecords: users.offsets.length - new Set(users.offsets).size,
+    storageErrors,
+    idleBytesPerSecond: await sentBytesPerSecond(cluster.sim, 2),
     reads: await users.reads('an order'),
     commits: await users.succeeds(commit()),
     endsTransaction:
       (await users.succeeds(transactional.commitTransaction())) && (await users.reads('an invoice')),
     writesOtherTopic: await users.writes(),
     writesNewTopic: await users.writesNewTopic(),
-    brokersWithRoom: [...cluster.brokers.keys()].filter((id) => hasRoom(site, cell, id)).length,
   };
   for (const id of cell.freed === 'by deletion after a restart' ? limited : []) {
     if (!(await users.succeeds(cluster.stop(id)))) cluster.kill(id);
@@ -184,7 +231,13 @@ async function play(site: Site, cell: DiskCell): Promise<Observed> {
   await users.succeeds(users.free(cell));
   if (cell.filled.startsWith('by another program'))
     for (const volume of site.volumes.values()) volume.foreignBytes = 0;
-  const isInSync = async () => (await cluster.partitions(OTHER))[0]?.isr.length === ids.length;
+  const isInSync = async (): Promise<boolean> => {
+    const other = await cluster.partitions(OTHER);
+    const large = cell.freed.startsWith('by deletion') ? [] : await cluster.partitions(LARGE);
+    return other.length > 0 && [...other, ...large].every(({ isr }) => isr.length === ids.length);
+  };
+  const usedBytes = (): number =>
+    Math.max(...Array.from(site.volumes.values(), (volume) => volume.usedBytes));
   const hasWarned = cluster.sim.logLines.some(
     ({ level, text }) => level !== 'debug' && /space is low|disk.* is full/.test(text),
   );
@@ -192,6 +245,7 @@ async function play(site: Site, cell: DiskCell): Promise<Observed> {
     ...whileFull,
     resumes: await users.writes(),
     returnsToFullIsr: await users.succeeds(cluster.until('all replicas are in sync', isInSync, TIMEOUT_MS)),
+    usedBytes: await cluster.sim.advance(3000).then(usedBytes),
     exits: site.exits,
     warningWithoutCause: hasWarned && !fills(cell),
   };

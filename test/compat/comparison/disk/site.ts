@@ -18,6 +18,7 @@ export class Site {
     const minIsr = String(Math.min(2, ids.length));
     const settings = {
       'log.dirs': logDirs,
+      ...(cell.freed === 'by compaction' && { 'log.cleaner.backoff.ms': '1000' }),
       'min.insync.replicas': minIsr,
       'offsets.topic.num.partitions': '3',
       'offsets.topic.replication.factor': String(ids.length),

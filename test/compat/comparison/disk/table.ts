@@ -1,5 +1,5 @@
 import { defineTable, lessIsBetter, moreIsBetter, slowerByMoreThan } from '../table.ts';
-import { CLUSTERS, conditions, type DiskCell, fills } from './conditions.ts';
+import { conditions, type DiskCell, fills, isPossible, MIB } from './conditions.ts';
 import { type Observed, observe } from './observe.ts';
 
 export const diskTable = defineTable<DiskCell, Observed>({
@@ -10,9 +10,7 @@ export const diskTable = defineTable<DiskCell, Observed>({
   isEssential: ({ volume, directories, freed }) =>
     volume === '16 MB' && directories === 'one' && freed === 'by deletion',
   sampleSize: 4,
-  isPossible: (cell) =>
-    (cell.filled !== "by a follower's catch-up" || cell.cluster !== 'one broker with ZooKeeper') &&
-    (!cell.filled.startsWith('by another program') || fills(cell)),
+  isPossible,
   measures: {
     takesAllRecords: moreIsBetter,
     longestWaitMs: (ours = 0, theirs = 0) => slowerByMoreThan(500)(ours, theirs),
@@ -22,24 +20,24 @@ export const diskTable = defineTable<DiskCell, Observed>({
     endsTransaction: moreIsBetter,
     writesOtherTopic: moreIsBetter,
     writesNewTopic: moreIsBetter,
-    // Only the evidence for a trade-off.
-    brokersWithRoom: () => false,
+    storageErrors: (ours = 0, theirs = 0) => ours > theirs,
+    // A full follower still receives one batch of 256 KiB a second.
+    idleBytesPerSecond: (ours, theirs) => ours > theirs + MIB / 2,
+    usedBytes: (ours, theirs) => ours > theirs + 2 * MIB,
     resumes: moreIsBetter,
     returnsToFullIsr: moreIsBetter,
     exits: lessIsBetter,
     warningWithoutCause: lessIsBetter,
   },
   observe,
-  tradeOff(cell, measure, { theirs }) {
-    const { ids, limited } = CLUSTERS[cell.cluster];
-    const minIsr = Math.min(2, ids.length);
+  tradeOff(cell, measure, { ours, side }) {
+    const failsToRestart = cell.topic === 'beside 480 small partitions' && fills(cell) && ours.exits === 1;
     if (
-      (measure === 'writesOtherTopic' && theirs.brokersWithRoom < minIsr) ||
-      (measure === 'writesNewTopic' && theirs.brokersWithRoom === 0)
+      side === 'release 7' &&
+      failsToRestart &&
+      ['exits', 'returnsToFullIsr', 'usedBytes'].includes(measure)
     )
-      return 'the other side has written into the bytes of the reserve';
-    if (measure === 'takesAllRecords' && limited.length === ids.length && theirs.overwrittenRecords > 0)
-      return 'the other side has acknowledged more than a volume holds, and lost records';
+      return 'the reserve for partitions is at most a quarter of the volume, so a tiny one that fills needs space before a restart';
     return undefined;
   },
 });
