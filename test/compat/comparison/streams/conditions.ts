@@ -7,7 +7,7 @@ export const conditions = {
   operator: namesOf(OPERATORS),
   position: namesOf(POSITIONS),
   partitions: ['one', 'three', 'three with an empty one', 'three with a quiet one'],
-  arrival: ['backlog', 'long backlog', 'live', 'burst'],
+  arrival: ['backlog', 'long backlog', 'live', 'burst', 'open transaction', 'lagging transactions'],
   timestamps: ['ordered', 'ordered, extracted', 'unordered', 'unordered, extracted'],
   guarantee: ['at least once', 'exactly once'],
 } as const;
@@ -25,7 +25,14 @@ export interface Input {
 }
 
 /** A long backlog takes a task several steps. */
-const LENGTHS = { backlog: 90, 'long backlog': 900, live: 40, burst: 90 };
+const LENGTHS = {
+  backlog: 90,
+  'long backlog': 900,
+  live: 40,
+  burst: 90,
+  'open transaction': 60,
+  'lagging transactions': 90,
+};
 const GAP_MS = 700;
 const DISORDER_MS = 9050;
 const QUIET_AFTER = 12;
@@ -39,7 +46,12 @@ export function shapeOf({ operator, position, timestamps }: StreamsCell): Shape 
   };
 }
 
-function isOrdered({ timestamps }: StreamsCell): boolean {
+/** Whether a transaction is open while the instance processes the committed input. */
+export function hasOpenTransaction({ arrival }: Pick<StreamsCell, 'arrival'>): boolean {
+  return arrival === 'open transaction' || arrival === 'lagging transactions';
+}
+
+export function isOrdered({ timestamps }: StreamsCell): boolean {
   return timestamps.startsWith('ordered');
 }
 

@@ -5,6 +5,7 @@ import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { CONNECTION, SETTINGS } from '../../../support/streams/one-broker.ts';
 import {
+  hasOpenTransaction,
   hasSequences,
   type Input,
   inputOf,
@@ -12,6 +13,7 @@ import {
   type StreamsCell,
   shapeOf,
 } from './conditions.ts';
+import { OpenTransactions } from './open-transactions.ts';
 import { buildTopology, type Library } from './topologies.ts';
 
 export type Observed = {
@@ -24,6 +26,8 @@ export type Observed = {
   readonly falselyUnmatched?: number;
   /** From the last write, or from the start after a backlog, to the last result. */
   readonly delayMs?: number;
+  /** Beside an open transaction, the time until all committed records have reached the operator. */
+  readonly stallMs?: number;
 };
 
 /** By key, the values of its results. */
@@ -33,6 +37,7 @@ interface Outcome {
   readonly sequences: Sequences;
   readonly late: number;
   readonly delayMs?: number;
+  readonly stallMs?: number;
 }
 
 const HOUR_MS = 3_600_000;
@@ -56,15 +61,15 @@ export async function observe(
   const keys = [...new Set([...reference.sequences.keys(), ...sequences.keys()])];
   assert.ok(keys.length > 0 || cell.arrival === 'live', 'the cell has results');
   const wrong = keys.filter((key) => `${sequences.get(key)}` !== `${reference.sequences.get(key)}`);
-  if (hasSequences(cell)) return { wrongKeys: wrong.length, ...measures };
-  if (shapeOf(cell).operator.samples === true) return measures;
+  const order = hasSequences(cell) ? { wrongKeys: wrong.length } : {};
+  if (shapeOf(cell).operator.samples === true) return { ...order, ...measures };
   const results = [...sequences.values()].flat().map(String);
   const isUnmatched = (result: string): boolean => result.split(' ', 2).includes('null');
   const matched = recordsIn(results.filter((result) => !isUnmatched(result)));
   const falselyUnmatched = [...recordsIn(results.filter(isUnmatched))].filter((one) =>
     matched.has(one),
   ).length;
-  return { counted: recordsIn(results).size, falselyUnmatched, ...measures };
+  return { counted: recordsIn(results).size, falselyUnmatched, ...order, ...measures };
 }
 
 function recordsIn(results: readonly string[]): Set<string> {
@@ -99,10 +104,16 @@ async function runInstance(
   const host = sim.host('client');
   const sequences: Sequences = new Map();
   let lastResultMs = 0;
-  const { built, topics } = buildTopology(library, shape, ({ key, value }) => {
-    getOrPut(sequences, key, () => []).push(value);
-    lastResultMs = sim.nowMs;
-  });
+  const open = hasOpenTransaction(cell) ? new OpenTransactions(cell, sim, host.env) : undefined;
+  const { built, topics } = buildTopology(
+    library,
+    shape,
+    ({ key, value }) => {
+      getOrPut(sequences, key, () => []).push(value);
+      lastResultMs = sim.nowMs;
+    },
+    open && ((value) => open.recordArrival(value)),
+  );
   const partitions = partitionCount(cell);
   await new Admin(host.env, CONNECTION).createTopics(topics.map((name) => ({ name, partitions })));
   const transactions = cell.arrival === 'burst' ? { transactionalId: 'burst' } : {};
@@ -112,6 +123,7 @@ async function runInstance(
   );
   const isBacklog = cell.arrival.endsWith('backlog');
   if (isBacklog) await producer.sendMany(records);
+  await open?.begin(records, producer);
   const app = new library.Streams(host.env, built, {
     ...CONNECTION,
     applicationId: 'app',
@@ -120,7 +132,9 @@ async function runInstance(
   });
   const running = app.run();
   const caughtUp = () => Promise.race([running, app.caughtUp()]);
-  if (!isBacklog) await caughtUp();
+  const stall = open && { stallMs: await open.measureStall(() => app.state === 'running') };
+  if (open !== undefined) await open.commit();
+  else if (!isBacklog) await caughtUp();
   if (cell.arrival === 'burst') {
     await producer.initTransactions();
     await producer.transaction(() => producer.sendMany(records));
@@ -134,5 +148,5 @@ async function runInstance(
   await caughtUp();
   const { late } = app.metrics();
   host.kill();
-  return { sequences, late, delayMs: Math.max(0, Math.round(lastResultMs - writtenMs)) };
+  return { sequences, late, delayMs: Math.max(0, Math.round(lastResultMs - writtenMs)), ...stall };
 }

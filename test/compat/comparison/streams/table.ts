@@ -1,18 +1,22 @@
 import { defineTable, importFrom, lessIsBetter, moreIsBetter, slowerByMoreThan } from '../table.ts';
-import { conditions, type StreamsCell, shapeOf } from './conditions.ts';
+import { conditions, hasOpenTransaction, isOrdered, type StreamsCell, shapeOf } from './conditions.ts';
 import { type Observed, observe } from './observe.ts';
 import type { Library } from './topologies.ts';
 
 const MODULES = ['src/streams/index.js', 'src/clients/kafka/common/serde.js'];
 const RELEASING = ['window store', 'final windows merged with their input'];
 const MAX_UNFORESEEN = 3;
+/** A longer stall is worse even if the other side stalls too. */
+const MAX_STALL_MS = 900;
+const isSlower = slowerByMoreThan(250);
 
 export const streamsTable = defineTable<StreamsCell, Required<Observed>>({
   name: 'streams',
   shows: "each key's sequence of results from the operators that depend on time",
   conditions,
   combinations: 2,
-  isEssential: ({ operator, position, partitions, timestamps, guarantee }) =>
+  isEssential: ({ operator, position, partitions, arrival, timestamps, guarantee }) =>
+    !hasOpenTransaction({ arrival }) &&
     (operator === 'left join' || operator === 'suppress with a time limit') &&
     ['after merge', 'after rekey', 'after two rekeys'].includes(position) &&
     partitions === 'three with an empty one' &&
@@ -22,6 +26,7 @@ export const streamsTable = defineTable<StreamsCell, Required<Observed>>({
   peers: ['testStreams'],
   isPossible(cell) {
     const { operator, steps } = shapeOf(cell);
+    if (hasOpenTransaction(cell) && !isOrdered(cell)) return false;
     return operator.changesKeys !== true || !steps.includes('lookup after');
   },
   measures: {
@@ -29,9 +34,13 @@ export const streamsTable = defineTable<StreamsCell, Required<Observed>>({
     late: lessIsBetter,
     counted: moreIsBetter,
     falselyUnmatched: lessIsBetter,
-    delayMs: slowerByMoreThan(250),
+    delayMs: isSlower,
+    stallMs: (value, other) => value > MAX_STALL_MS || isSlower(value, other),
   },
-  tradeOff({ operator, arrival, timestamps }, measure, { ours, theirs, side }) {
+  tradeOff(cell, measure, { ours, theirs, side }) {
+    const { operator, arrival, timestamps } = cell;
+    if (hasOpenTransaction(cell) && measure === 'wrongKeys' && ['release 7', 'testStreams'].includes(side))
+      return 'committed records do not wait for an open transaction, so results can be out of order';
     if (side !== 'release 6' || !RELEASING.includes(operator) || !timestamps.startsWith('unordered'))
       return undefined;
     if (measure !== 'late' && measure !== 'counted') return undefined;

@@ -177,11 +177,18 @@ export interface Shape {
   readonly hasExtractor: boolean;
 }
 
-/** A value is `KEY@TIMESTAMP`, with the key that the operator sees. Returns the topology and its input topics. */
+/** The input topics that are read as streams. The others are tables. */
+export const STREAM_TOPICS: readonly string[] = ['left', 'more', 'right'];
+
+/**
+ * Returns the topology and its input topics. A value is `KEY@TIMESTAMP`, with the key that the operator sees.
+ * `onArrival` gets the value of each stream record that reaches the operator.
+ */
 export function buildTopology(
   library: Library,
   { operator, steps, hasExtractor }: Shape,
   onResult: (result: StreamRecord<Text, Text>) => void,
+  onArrival?: (value: string) => void,
 ): { built: Topology<unknown>; topics: string[] } {
   const texts = { key: library.stringSerde, value: library.stringSerde };
   const serdes = { key: texts.key, leftValue: texts.value };
@@ -195,6 +202,8 @@ export function buildTopology(
     : {};
   const rekey = (stream: Texts): Texts =>
     stream.rekey(({ value }) => `${value?.split('@')[0]}`, texts).filter(isComplete);
+  const watched = (stream: Texts): Texts =>
+    onArrival === undefined ? stream : stream.peek(({ value }) => onArrival(value));
   const built = library.topology((from) => {
     const stream = (name: string): Texts => from.stream(input(name), options).filter(isComplete);
     const rows = () => from.table(input('rows'), options);
@@ -208,8 +217,8 @@ export function buildTopology(
     const results = operator.build({
       library,
       texts,
-      left,
-      right: () => (steps.includes('rekey right') ? rekey(stream('right')) : stream('right')),
+      left: watched(left),
+      right: () => watched(steps.includes('rekey right') ? rekey(stream('right')) : stream('right')),
       versions: () => from.table(input('versions'), { historyMs: 60_000, ...options }),
     });
     if (!steps.includes('lookup after')) results.forEach(onResult);
