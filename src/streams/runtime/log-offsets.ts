@@ -5,7 +5,8 @@ import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 
-type At = 'earliest' | 'latest';
+/** The log start offset, the high watermark or the last stable offset. */
+type At = 'earliest' | 'latest' | 'stable';
 type Offsets = [partitionKey: string, offset: number][];
 type LeaderOf = (partition: TopicPartition) => number | undefined;
 
@@ -19,6 +20,7 @@ interface Leader {
 }
 
 export const LOOKUP_CALL = { timeoutMs: 3000 };
+const STABLE_LOOKUP_CALL = { isolationLevel: 'read_committed', ...LOOKUP_CALL } as const;
 /** Added to the time that a leader's last response took. */
 const WAIT_MS = 1000;
 
@@ -65,11 +67,12 @@ export class LogOffsets {
     const queries = partitions.map(({ topic, partition }) => ({
       topic,
       partition,
-      at,
+      at: at === 'stable' ? 'latest' : at,
       knownLeader: leader.hasResponded ? this.leaderOf({ topic, partition }) : undefined,
     }));
+    const call = at === 'stable' ? STABLE_LOOKUP_CALL : LOOKUP_CALL;
     const offsets: Offsets = [];
-    for (const [key, found] of await this.admin.listOffsets(queries, LOOKUP_CALL).settled())
+    for (const [key, found] of await this.admin.listOffsets(queries, call).settled())
       if (!(found instanceof KafkaError)) offsets.push([key, found.offset]);
     leader.hasResponded = offsets.length > 0;
     leader.waitMs = leader.hasResponded ? WAIT_MS + clock.monotonicMs() - startMs : 0;

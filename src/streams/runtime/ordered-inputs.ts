@@ -29,17 +29,19 @@ interface Input {
    * because this instance knows all later records.
    */
   end: number;
+  /** The last stable offset at the last check, or -1 if it is unknown. Other inputs wait for no later record. */
+  stableEnd: number;
   /** The time that its stage or task had reached when this input last had nothing more to receive. */
   completeTime: number;
   /** For a repartition topic, at least the highest timestamp before `end`, once those records are received. */
   earlierTime?: number;
-  /** Since when its queue has been empty before `end`. */
+  /** Since when its queue has been empty before `stableEnd`. */
   missingSinceMs?: number | undefined;
 }
 
 /** A producer's records for several partitions do not arrive at the same instant. It also limits the rate of checks. */
 const CHECK_DELAY_MS = 20;
-/** How long the other inputs wait for records that cannot be fetched, such as those of an open transaction. */
+/** How long the other inputs wait for committed records that no fetch has reported yet. */
 const MAX_WAIT_MS = 1000;
 
 /**
@@ -72,6 +74,7 @@ export class OrderedInputs {
           queue: local.task.input(input.partition.topic),
           isRepartition: repartitionTopics.has(input.partition.topic),
           end: Infinity,
+          stableEnd: -1,
           completeTime: -1,
         }),
       ),
@@ -97,15 +100,15 @@ export class OrderedInputs {
   update(): void {
     const nowMs = this.env.clock.monotonicMs();
     for (const one of this.inputs) {
-      const { local, input, queue, end } = one;
+      const { local, input, queue, end, stableEnd } = one;
       if (local.state !== 'running') continue;
       if (queue.size > 0 && !this.isChecking && (knownEnd(input) > queue.checkedEnd || end === Infinity))
         this.dueMs = Math.min(this.dueMs, nowMs + CHECK_DELAY_MS);
       if (one.isRepartition) continue;
-      const isComplete = hasReceivedAll(one);
-      one.missingSinceMs = isComplete || queue.size > 0 ? undefined : (one.missingSinceMs ?? nowMs);
-      input.awaitedEnd = end < Infinity && nowMs < (one.missingSinceMs ?? nowMs) + MAX_WAIT_MS ? end : -1;
-      queue.timeIfEmpty = isComplete ? Infinity : one.completeTime;
+      const isMissing = queue.size === 0 && input.received < stableEnd;
+      one.missingSinceMs = isMissing ? (one.missingSinceMs ?? nowMs) : undefined;
+      input.awaitedEnd = nowMs < (one.missingSinceMs ?? nowMs) + MAX_WAIT_MS ? stableEnd : -1;
+      queue.timeIfEmpty = hasReceivedAll(one) ? Infinity : one.completeTime;
     }
     if (nowMs < this.dueMs) return;
     this.check().then(this.options.wake, (error: unknown) => {
@@ -148,10 +151,11 @@ export class OrderedInputs {
     const asked = inputs
       .filter(({ isRepartition, end }) => !isRepartition || end === Infinity)
       .map((one) => ({ one, checkedEnd: one.isRepartition ? Infinity : knownEnd(one.input) }));
-    const ends = await this.options.offsets.list(
-      asked.map(({ one }) => one.input.partition),
-      'latest',
-    );
+    const partitions = asked.map(({ one }) => one.input.partition);
+    const [ends, stableEnds] = await Promise.all([
+      this.options.offsets.list(partitions, 'latest'),
+      this.options.offsets.list(partitions, 'stable'),
+    ]);
     this.isChecking = false;
     if (inputs !== this.inputs) return;
     const reached = new Map<Stage | LocalTask, number>();
@@ -161,6 +165,7 @@ export class OrderedInputs {
       if (hasReceivedAll(one)) one.completeTime = reached.get(groupOf(one)) ?? -1;
       one.queue.checkedEnd = checkedEnd;
       one.end = ends.get(partitionKey(one.input.partition)) ?? Infinity;
+      one.stableEnd = stableEnds.get(partitionKey(one.input.partition)) ?? -1;
     }
   }
 }

@@ -40,6 +40,16 @@ describe('one instance', () => {
       assert.deepEqual({ wrongKeys, late }, { wrongKeys: 0, late: 0 });
     });
 
+  for (const changes of [
+    { arrival: 'open transaction', position: 'after rekey', partitions: 'three' },
+    { arrival: 'lagging transactions', partitions: 'one' },
+  ] as const)
+    it(`neither delays nor drops records beside a transaction (${cellName(changes)})`, async () => {
+      const { stallMs = Infinity, late, falselyUnmatched } = await run(changes);
+      assert.ok(stallMs < 500, `committed records waited for ${stallMs} ms`);
+      assert.deepEqual({ late, falselyUnmatched }, { late: 0, falselyUnmatched: 0 });
+    });
+
   for (const position of ['after merge', 'after rekey'] as const)
     it(`drops no part of an unordered backlog ${position}`, async () => {
       const { late } = await run({
@@ -52,7 +62,7 @@ describe('one instance', () => {
 });
 
 describe('a left join', () => {
-  async function start({ env, producer }: OneBroker) {
+  async function start({ env, producer }: OneBroker, options: Partial<streams.StreamsOptions> = {}) {
     const texts = { key: serdes.stringSerde, value: serdes.stringSerde };
     const results: unknown[] = [];
     const built = streams.topology((from) => {
@@ -64,7 +74,7 @@ describe('a left join', () => {
         })
         .forEach(({ value }) => void results.push(value));
     });
-    const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app' });
+    const app = new streams.Streams(env, built, { ...CONNECTION, applicationId: 'app', ...options });
     void app.run();
     await app.caughtUp();
     const send = (topic: string, timestamp: number, sender = producer) =>
@@ -72,7 +82,17 @@ describe('a left join', () => {
     return { app, results, send };
   }
 
-  withBroker('waits a second for an open transaction, and then keeps its windows open', async (setup) => {
+  /** A record of one input then does not complete the fetch of the other. */
+  async function createOnTwoBrokers({ admin, cluster }: OneBroker): Promise<void> {
+    await cluster.startBroker(2);
+    await cluster.sim.advance(500);
+    await admin.createTopics([
+      { name: 'pings', assignments: [[1]] },
+      { name: 'replies', assignments: [[2]] },
+    ]);
+  }
+
+  withBroker('does not wait for an open transaction, and keeps its windows open', async (setup) => {
     const { sim } = setup.cluster;
     await setup.admin.createTopics([{ name: 'pings' }, { name: 'replies' }]);
     const { app, results, send } = await start(setup);
@@ -81,13 +101,54 @@ describe('a left join', () => {
     await slow.transaction(async () => {
       await send('replies', 1000, slow);
       for (const timestamp of [1010, 5000]) await send('pings', timestamp);
-      await sim.advance(800);
-      assert.equal(app.metrics().processed, 0);
-      await sim.advance(400);
+      await sim.advance(200);
       assert.equal(app.metrics().processed, 2);
+      await sim.advance(2000);
+      assert.deepEqual(results, []);
     });
     await sim.advance(500);
     assert.deepEqual(results, ['1010 1000']);
+  });
+
+  withBroker('is not delayed by consecutive short transactions with older timestamps', async (setup) => {
+    await createOnTwoBrokers(setup);
+    const { results, send } = await start(setup);
+    const importer = new Producer(setup.env, {
+      transactionalId: 'import',
+      lingerMs: 0,
+      retryBackoffMs: 1,
+      ...CONNECTION,
+    });
+    await importer.initTransactions();
+    // The next transaction must begin before the instance checks the high watermarks.
+    const fast = { minDelayMs: 0.1, maxDelayMs: 0.2 };
+    const hosts = ['client', 'broker-1', 'broker-2'];
+    for (const from of hosts) for (const to of hosts) setup.cluster.sim.network.setLink(from, to, fast);
+    await send('replies', 9000);
+    for (let round = 0; round < 8; round++) {
+      await importer.transaction(async () => {
+        await send('replies', round, importer);
+        if (round === 3) await send('pings', 9010);
+        await setup.cluster.sim.advance(80);
+      });
+      await setup.cluster.sim.advance(8);
+    }
+    assert.deepEqual(results, ['9010 9000']);
+  });
+
+  withBroker('waits for an earlier committed record whose fetch is slow', async (setup) => {
+    const { cluster, producer } = setup;
+    await createOnTwoBrokers(setup);
+    const { results, send } = await start(setup, { fetchMinBytes: 1000, fetchMaxWaitMs: 800 });
+    await send('pings', 1000);
+    await cluster.sim.advance(1000);
+    await send('replies', 1010);
+    await send('replies', 1020);
+    await send('pings', 1030);
+    // Only the fetch of `pings` reaches fetchMinBytes.
+    await producer.send({ topic: 'pings', key: 'other', value: 'x'.repeat(1000), timestamp: 1040 });
+    await cluster.sim.advance(1000);
+    assert.deepEqual(results, ['1000 1010', '1000 1020', '1030 1010', '1030 1020']);
   });
 
   const growing = (at: number): number => at * (at % 10 === 9 ? 500 : 1000);

@@ -123,6 +123,8 @@ class EquivalenceRun implements SystemRun {
       instances,
       partitions: this.partitions,
       hasBursts,
+      // Beside an open transaction, results can be out of order.
+      hasTransactions: !isOrdered,
       // The order holds only while a task waits for the withheld records.
       maxWithholdMs: isOrdered ? 400 : 1700,
       faults,

@@ -55,6 +55,7 @@ export interface ScriptOptions {
   readonly partitions: number;
   /** Whether the records of one partition can reach the application long before earlier ones of another. */
   readonly hasBursts: boolean;
+  readonly hasTransactions: boolean;
   readonly maxWithholdMs: number;
   readonly faults: readonly Fault[];
   readonly hasSchemas: boolean;
@@ -87,7 +88,9 @@ export function drawScript(random: SimRandom, generated: GeneratedTopology, opti
     .flatMap((topic) => KEYS.map((key): Input => ({ topic, key, value: nextId(topic) })))
     .concat(drawRecords(pick(random, [0, 10, 40])));
   const drawBurst = (): Step[] => {
-    const kind = pick(random, ['write', 'commit', 'commit', 'abort'] as const);
+    const kind = options.hasTransactions
+      ? pick(random, ['write', 'commit', 'commit', 'abort'] as const)
+      : 'write';
     const burst = { records: drawRecords(10 + random.below(30)), gapMs: 50 + random.below(200) };
     const write: Step =
       kind === 'write' ? { kind, ...burst } : { kind, openMs: pick(random, [0, 0, 300]), ...burst };
