@@ -66,6 +66,7 @@ import { handlersKillsScenario } from './scenarios/handlers-kills.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
 import { imageScenarios } from './scenarios/images.ts';
 import { installationScenarios } from './scenarios/installation.ts';
+import { interruptedRepairScenario } from './scenarios/interrupted-repair.ts';
 import { javaKitScenarios } from './scenarios/java-kit.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAclsScenarios } from './scenarios/kafka/kafka-acls.ts';
@@ -254,6 +255,7 @@ export const allScenarios: readonly Scenario[] = [
   mainJobScenario,
   ...documentationScenarios,
   ...earlierReleasesScenarios,
+  interruptedRepairScenario,
   releaseTestsScenario,
   ...comparisonScenarios,
   ...installationScenarios,

@@ -14,9 +14,13 @@ export interface Files {
   readonly segments: readonly (readonly string[])[];
 }
 
+/** With this loss, the cluster also has a larger topic with six partitions. */
+export const ON_TIGHT_DISK = "each partition's oldest segment, on a disk that is 60 % full";
+
 export const LOSSES = {
   nothing: () => [],
   'old segments': ({ segments }) => segments.slice(0, 2).flat(),
+  [ON_TIGHT_DISK]: ({ all }) => all.filter((path) => path.includes(`/${'0'.repeat(20)}.`)),
   'a middle segment': ({ segments }) => segments.slice(1, 2).flat(),
   'the active segment': ({ segments }) => segments.slice(-1).flat(),
   indexes: ({ all }) => all.filter((path) => path.endsWith('index')),

@@ -1,23 +1,30 @@
-import { ClusterSimulation, type Servers } from '../../../support/kafka/cluster-simulation.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../../support/kafka/lose-log.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
-import { importFrom, type Side } from '../table.ts';
+import { serversOf } from '../side-servers.ts';
+import type { Side } from '../table.ts';
 import {
   DAY_MS,
   type Files,
   type FilesCell,
   LOSSES,
   MOMENTS,
+  ON_TIGHT_DISK,
   REPLICAS,
   SEQUELS,
   TOPICS,
 } from './conditions.ts';
+import { countOutOfSync, fillDisk } from './disk-usage.ts';
 import { Site, VICTIM } from './site.ts';
 
 export type Observed = {
   readonly unreadable: number;
   /** After the broker that lost files has stopped. */
   readonly unreadableOnOthers: number;
+  /** Records that the broker that lost files does not store in the end. */
+  readonly missingOnVictim: number;
+  readonly diskUsedBytes: number;
+  readonly otherReplicasOutOfSync: number;
   readonly failedWrites: number;
   readonly exits: number;
   readonly lossWithoutWarning: boolean;
@@ -35,9 +42,10 @@ const SETTINGS = {
   'log.cleaner.backoff.ms': '5000',
   'log.cleaner.dedupe.buffer.size': '2000000',
   'offsets.topic.num.partitions': '1',
+  // A volume of 2 MB has no reserve by default.
+  'streamkeeper.disk.reserve.bytes': '250000',
 };
 const LOSS_WARNING = /missing|lost records|deleted|no such file|ENOENT/;
-const SERVER_MODULES = ['kafka/server/broker', 'kafka/config/broker-config', 'zookeeper/server/start'];
 
 function filesOf({ cluster, topic }: Site, id: number): Files {
   const folder = `/kafka/${topic}-0`;
@@ -60,6 +68,7 @@ async function prepare(site: Site, cell: FilesCell): Promise<void> {
     'segment.bytes': '400',
     'min.insync.replicas': ids.length > 1 ? '2' : '1',
   });
+  if (cell.removed === ON_TIGHT_DISK) await fillDisk(site, ids);
   if (cell.broker === 'killed just after retention') await site.produce('expired', 8 * DAY_MS);
   for (let count = 0; count < 13; count++) await site.write();
   await cluster.sim.advance(ROUND_MS);
@@ -86,10 +95,14 @@ async function play(site: Site, cell: FilesCell): Promise<Observed> {
   const hasWarned = cluster.sim.logLines.some(
     ({ level, text }) => (level === 'warn' || level === 'error') && LOSS_WARNING.test(text),
   );
+  const otherReplicasOutOfSync = cell.removed === ON_TIGHT_DISK ? await countOutOfSync(site) : 0;
   await cluster.stop(VICTIM);
   return {
     unreadable,
     unreadableOnOthers: ids.length > 1 ? await site.countUnreadable() : 0,
+    missingOnVictim: site.countMissingOnVictim(),
+    diskUsedBytes: cluster.host(VICTIM).disk.usedBytes(),
+    otherReplicasOutOfSync,
     failedWrites: site.failedWrites,
     exits: site.exits,
     lossWithoutWarning: unreadable > 0 && !hasWarned,
@@ -99,9 +112,7 @@ async function play(site: Site, cell: FilesCell): Promise<Observed> {
 }
 
 export async function observe(cell: FilesCell, side: Side, seed: number): Promise<Observed> {
-  const modules = await Promise.all(SERVER_MODULES.map((path) => importFrom(side, `src/${path}.js`)));
-  const servers: Servers = Object.assign({}, ...modules);
-  const cluster = new ClusterSimulation(seed, SETTINGS, servers);
+  const cluster = new ClusterSimulation(seed, SETTINGS, await serversOf(side));
   const restore = ignoreKilledProcesses();
   return cluster.run(0, () => play(new Site(cluster, TOPICS[cell.topic].name), cell)).finally(restore);
 }

@@ -94,6 +94,18 @@ export class Site {
     return this.acknowledged.filter((key) => !found.has(key)).length;
   }
 
+  /** The number of acknowledged records or offsets that are not in the victim's segment files. */
+  countMissingOnVictim(): number {
+    const stored = [...this.cluster.host(VICTIM).disk.tree.files('/kafka')]
+      .filter(([path]) => path.startsWith(`/kafka/${this.topic}-0/`) && path.endsWith('.log'))
+      .flatMap(([, file]) => {
+        const bytes = Buffer.alloc(file.size);
+        file.read(bytes, 0);
+        return bytes.toString('latin1').match(/key-\d+/g) ?? [];
+      });
+    return this.acknowledged.filter((key) => !stored.includes(key)).length;
+  }
+
   private async readOffsets(leader: number, found: Set<string>): Promise<number> {
     for (const groupId of this.acknowledged) {
       const { errorCode, topics } = await this.cluster.ask(leader, OffsetFetch, 5, { groupId, topics: null });

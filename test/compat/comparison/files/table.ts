@@ -1,6 +1,15 @@
 import { defineTable, lessIsBetter, slowerByMoreThan } from '../table.ts';
-import { conditions, type FilesCell } from './conditions.ts';
+import { conditions, type FilesCell, ON_TIGHT_DISK } from './conditions.ts';
 import { type Observed, observe } from './observe.ts';
+
+const BLOCK_BYTES = 4096;
+const LOSSES_OF_OLDER_SEGMENTS: readonly FilesCell['removed'][] = [
+  'old segments',
+  ON_TIGHT_DISK,
+  'a middle segment',
+  'files above an age',
+  'files above an age, of an idle partition',
+];
 
 export const filesTable = defineTable<FilesCell, Observed>({
   name: 'files',
@@ -15,6 +24,9 @@ export const filesTable = defineTable<FilesCell, Observed>({
   measures: {
     unreadable: lessIsBetter,
     unreadableOnOthers: lessIsBetter,
+    missingOnVictim: lessIsBetter,
+    diskUsedBytes: (bytes, other) => bytes > 1.1 * other + BLOCK_BYTES,
+    otherReplicasOutOfSync: lessIsBetter,
     failedWrites: lessIsBetter,
     exits: lessIsBetter,
     lossWithoutWarning: lessIsBetter,
@@ -23,6 +35,9 @@ export const filesTable = defineTable<FilesCell, Observed>({
   },
   observe,
   tradeOff({ removed, broker, replicas }, measure, { ours, side }) {
+    const staysIncomplete = measure === 'missingOnVictim' && LOSSES_OF_OLDER_SEGMENTS.includes(removed);
+    if (side === 'release 7' && staysIncomplete && replicas === 'three' && ours.unreadable === 0)
+      return 'release 7 fetches a replica that lacks older segments again, which can fill the disk';
     const isActiveFile = removed === 'the active segment' || removed === "the partition's folder";
     const losesAllCopies = replicas !== 'three';
     const isUnderRunningBroker = broker === 'running' || replicas === 'three that all lose files';
