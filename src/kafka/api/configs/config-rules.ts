@@ -33,7 +33,7 @@ export interface DescribeOptions {
 /** Describes and validates config keys against the broker's current configuration. */
 export interface ConfigRules {
   describeTopic(overrides: ReadonlyMap<string, string>, options: DescribeOptions): readonly ConfigEntry[];
-  describeBroker(options: DescribeOptions): readonly ConfigEntry[];
+  describeBroker(options: DescribeOptions): readonly ConfigEntry[] | Promise<readonly ConfigEntry[]>;
   describeBrokerDefaults(options: DescribeOptions): readonly ConfigEntry[];
   alterTopic(
     topic: string,

@@ -88,9 +88,9 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
     configs: stores.configs,
     rules: {
       ...rules,
-      describeBroker: (options) => [
-        ...rules.describeBroker(options),
-        ...statusEntries(deps, options.keys ?? []),
+      describeBroker: async (options) => [
+        ...(await rules.describeBroker(options)),
+        ...(await statusEntries(deps, options.keys ?? [])),
       ],
     },
     loggers: deps.loggers,

@@ -1,5 +1,6 @@
 import { DISK_FULL_KEY } from '../../../base/disk-reserve.ts';
 import { INCOMPLETE_LOGS_KEY, type PathList, STRAY_LOGS_KEY } from '../../../base/log-directory-status.ts';
+import { listAsync } from '../../../env/off-thread.ts';
 import type { ConfigEntry } from '../../api/configs/config-rules.ts';
 import { ConfigSource } from '../../config/describe-configs.ts';
 import { METADATA_LOG, parseDirectoryName } from '../../log/common/directory-names.ts';
@@ -15,18 +16,21 @@ const READERS = {
 };
 
 /** The read-only entries that DescribeConfigs returns for a broker only if the request names them. */
-export function statusEntries(deps: Dependencies, keys: readonly string[]): ConfigEntry[] {
-  return Object.entries(READERS)
+export function statusEntries(deps: Dependencies, keys: readonly string[]): Promise<ConfigEntry[]> {
+  const entries = Object.entries(READERS)
     .filter(([name]) => keys.includes(name))
-    .map(([name, read]) => ({
-      name,
-      value: JSON.stringify(read(deps)),
-      readOnly: true,
-      configSource: ConfigSource.default,
-      isSensitive: false,
-      synonyms: [],
-      documentation: null,
-    }));
+    .map(
+      async ([name, read]): Promise<ConfigEntry> => ({
+        name,
+        value: JSON.stringify(await read(deps)),
+        readOnly: true,
+        configSource: ConfigSource.default,
+        isSensitive: false,
+        synonyms: [],
+        documentation: null,
+      }),
+    );
+  return Promise.all(entries);
 }
 
 function isDiskFull({ logs }: Dependencies): boolean {
@@ -39,15 +43,13 @@ function incompleteLogs({ logs }: Dependencies): PathList {
 }
 
 /** Omits KRaft's old metadata log, which a migration keeps for `--undo`. */
-function strayLogs({ env, logs }: Dependencies): PathList {
-  return pathList(
-    logs.liveLogDirs.flatMap((logDir) =>
-      env.disk
-        .list(logDir)
-        .filter((name) => parseDirectoryName(name)?.kind === 'stray' && !name.startsWith(`${METADATA_LOG}.`))
-        .map((name) => `${logDir}/${name}`),
-    ),
+async function strayLogs({ env, logs }: Dependencies): Promise<PathList> {
+  const paths = logs.liveLogDirs.map(async (logDir) =>
+    (await listAsync(env.disk, logDir))
+      .filter((name) => parseDirectoryName(name)?.kind === 'stray' && !name.startsWith(`${METADATA_LOG}.`))
+      .map((name) => `${logDir}/${name}`),
   );
+  return pathList((await Promise.all(paths)).flat());
 }
 
 function pathList(paths: readonly string[]): PathList {
