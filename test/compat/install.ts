@@ -10,6 +10,7 @@ import { bun } from '../../tools/peers/runtimes.ts';
 import { Toolbox } from '../../tools/peers/toolbox.ts';
 import { allSuites } from './apache-suites/all-suites.ts';
 import { buildSuite } from './apache-suites/build.ts';
+import { commandOf } from './comparison/producers/producer-process.ts';
 import { RUNNERS } from './scenarios/documentation.ts';
 
 const toolbox = new Toolbox();
@@ -20,6 +21,8 @@ const installs: Record<string, () => Promise<unknown>> = {
   'clients for Node': () => toolbox.node(),
   'clients for Python': () => toolbox.python(),
   'the client for Go': () => toolbox.goProgram(),
+  'the producers for Go': () => commandOf('Sarama', toolbox),
+  'the producers for Python': () => commandOf('aiokafka', toolbox),
   pytest: () => toolbox.python('python-kit'),
   "the Java library's dependencies": () => installJavaKitTools(toolbox),
   "Apache's test suites": () =>

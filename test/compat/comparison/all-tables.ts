@@ -8,6 +8,7 @@ export const TABLES: Readonly<Record<string, () => Promise<Table>>> = {
   clients: async () => (await import('./clients/table.ts')).clientsTable,
   disk: async () => (await import('./disk/table.ts')).diskTable,
   files: async () => (await import('./files/table.ts')).filesTable,
+  producers: async () => (await import('./producers/table.ts')).producersTable,
   streams: async () => (await import('./streams/table.ts')).streamsTable,
   zookeeper: async () => (await import('./zookeeper/table.ts')).zooKeeperTable,
 };
