@@ -1,4 +1,5 @@
 import { gzipSync } from 'node:zlib';
+import { xxh32 } from '../../../src/wire/kafka/compression/xxh32.ts';
 import { BlockType, blockHeader } from '../../../src/wire/kafka/compression/zstd-frame.ts';
 import {
   BATCH_OVERHEAD,
@@ -38,6 +39,7 @@ const FULL_LZ4_BLOCK = 65_525;
 /** Decompressed in chunks. */
 const LARGE = 3_000_000;
 const LZ4 = '04224d18604082';
+const LZ4_WITH_BLOCK_CHECKSUMS = '04224d187040ad';
 const ZSTD = '28b52ffd';
 const ZEROS = '00000000';
 
@@ -72,6 +74,23 @@ function zstdBlocks(body: Buffer, blockBytes = 100_000): Buffer {
   return join(parts);
 }
 
+/** A frame with a window of 1 KiB. It ends in compressed blocks that yield these numbers of zeros, each below 4,096. */
+export function smallWindowFrame(body: Buffer, sizes: readonly number[]): Buffer {
+  const head = body.subarray(0, body.length - sizes.reduce((sum, size) => sum + size));
+  const blocks = sizes.flatMap((size, index) => [
+    blockHeader(BlockType.compressed, 4, index === sizes.length - 1),
+    // Repeated literals, and no sequences.
+    Buffer.of(((size & 15) << 4) | 5, size >> 4, 0, 0),
+  ]);
+  return join([ZSTD, '0000', blockHeader(BlockType.raw, head.length), head, ...blocks]);
+}
+
+function withChecksum(block: Buffer): Buffer {
+  const result = join([block, ZEROS]);
+  result.writeUInt32LE(xxh32(block.subarray(4)), block.length);
+  return result;
+}
+
 const halves = (codec: CompressionName, body: Buffer): Buffer[] =>
   [body.subarray(0, 50), body.subarray(50)].map((half) => compress(codec, half, 2));
 
@@ -93,7 +112,13 @@ export const REBUILT_FRAMES: readonly Frame[] = [
     'lz4',
     'wrong block checksums',
     300,
-    (body) => ['04224d187040ad', ...singleBytes(body).flatMap((block) => [block, ZEROS]), ZEROS],
+    (body) => [LZ4_WITH_BLOCK_CHECKSUMS, ...singleBytes(body).flatMap((block) => [block, ZEROS]), ZEROS],
+  ],
+  [
+    'lz4',
+    'block checksums and four last literals',
+    100,
+    (body) => [LZ4_WITH_BLOCK_CHECKSUMS, withChecksum(endingIn(body, `40${ZEROS}`, 4)), ZEROS],
   ],
   ['lz4', 'a missing content checksum', 300, (body) => ['04224d186440a7', ...singleBytes(body), ZEROS]],
   ['snappy', 'version 0', 100, (body) => [compress('snappy', body, 2).fill(0, 8, 16)]],
@@ -103,6 +128,12 @@ export const REBUILT_FRAMES: readonly Frame[] = [
   ['zstd', 'a window of 256 MiB', 1000, (body) => [ZSTD, '0090', zstdBlocks(body, 1)]],
   ['zstd', 'a dictionary id', 1000, (body) => [ZSTD, '015807', zstdBlocks(body, 1)]],
   ['zstd', 'blocks larger than the window', LARGE, (body) => [ZSTD, '0000', zstdBlocks(body, 5000)]],
+  [
+    'zstd',
+    'one compressed block of many that exceeds the window',
+    4100,
+    (body) => [smallWindowFrame(body, [1025, ...Array(300).fill(10)])],
+  ],
   ['zstd', 'two frames', 100, (body) => halves('zstd', body)],
   ['zstd', 'a skippable frame', 100, (body) => ['502a4d18', ZEROS, compress('zstd', body, 2)]],
 ];
@@ -141,6 +172,24 @@ export const KEPT_FRAMES: readonly Frame[] = [
     (body) => [LZ4, endingIn(body, `03010050${ZEROS}00`, 12), ZEROS],
   ],
   ['lz4', 'bytes after the frame', 100, (body) => [LZ4, stored(body), ZEROS, LZ4]],
+  [
+    'lz4',
+    'many block checksums',
+    300,
+    (body) => [LZ4_WITH_BLOCK_CHECKSUMS, ...singleBytes(body).map(withChecksum), ZEROS],
+  ],
+  [
+    'zstd',
+    'two compressed blocks that fill the window',
+    2100,
+    (body) => [smallWindowFrame(body, [1024, 1024])],
+  ],
+  [
+    'zstd',
+    'many compressed blocks that fill the window',
+    307_300,
+    (body) => [smallWindowFrame(body, Array(300).fill(1024))],
+  ],
   ['snappy', 'no framing', 100, (body) => [compress('snappy', body, 2).subarray(20)]],
   ['zstd', 'a window of 128 MiB', 100, (body) => [ZSTD, '0088', zstdBlocks(body)]],
   ...(['gzip', 'snappy', 'lz4', 'zstd'] as const).flatMap((codec) =>

@@ -25,6 +25,8 @@ const WINDOW_BYTES = 64 * 1024;
 const INDEPENDENT_BLOCKS = 0x20;
 /** Approximate throughput of {@link hasValidLz4Ending}. */
 const CHECKED_BYTES_PER_US = 300;
+/** Approximate throughput of {@link xxh32}. */
+const HASHED_BYTES_PER_US = 1000;
 
 interface FrameHeader {
   flags: number;
@@ -147,15 +149,19 @@ export function isStoredLz4(bytes: Buffer): boolean {
 
 /**
  * Whether Java's decoder is certain to read a frame that ours has read. It refuses linked blocks, stops at an empty
- * block, and verifies block checksums. Each compressed block is a step.
+ * block, and verifies block checksums. Each pass over a block is a step.
  */
 export function* checkLz4ForJava(bytes: Buffer): Steps<boolean> {
   const header = readHeader(bytes);
-  if (!hasPlainBlocks(header)) return false;
+  if ((header.flags & INDEPENDENT_BLOCKS) === 0) return false;
   let endMarkAt = 0;
-  for (const { start, end, compressed } of blocksIn(bytes, header)) {
+  for (const { start, end, compressed, next } of blocksIn(bytes, header)) {
     if (start === end) return false;
-    endMarkAt = end;
+    endMarkAt = next;
+    if ((header.flags & BLOCK_CHECKSUM) !== 0) {
+      if (bytes.readUInt32LE(end) !== xxh32(bytes.subarray(start, end))) return false;
+      yield 1 + (end - start) / HASHED_BYTES_PER_US;
+    }
     if (!compressed) continue;
     if (!hasValidLz4Ending(bytes.subarray(start, end), header.maxBlockBytes)) return false;
     yield 1 + (end - start) / CHECKED_BYTES_PER_US;

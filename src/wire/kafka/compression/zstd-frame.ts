@@ -23,6 +23,8 @@ export interface FrameMeasure {
   /** Upper bound of the frame's decompressed size, from its block headers. */
   boundBytes: number;
   blockCount: number;
+  /** The blocks whose headers do not state their decompressed size. */
+  compressedBlockCount: number;
   /** The largest size in its block headers. */
   largestBlockBytes: number;
   /** The low 32 bits of the content's XXH64, if the frame has them. */
@@ -56,6 +58,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
       windowBytes: 0,
       boundBytes: 0,
       blockCount: 0,
+      compressedBlockCount: 0,
       largestBlockBytes: 0,
     };
   }
@@ -73,7 +76,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   const blocks = measureBlocks(bytes, at);
   const end = blocks.end + ((descriptor & 0x04) === 0 ? 0 : 4);
   need(bytes, blocks.end, end - blocks.end);
-  const { boundBytes, blockCount, largestBlockBytes } = blocks;
+  const { boundBytes, blockCount, compressedBlockCount, largestBlockBytes } = blocks;
   return {
     end,
     skippable: false,
@@ -81,6 +84,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
     windowBytes,
     boundBytes,
     blockCount,
+    compressedBlockCount,
     largestBlockBytes,
     checksum: end === blocks.end ? undefined : bytes.readUInt32LE(blocks.end),
     contentBytes,
@@ -95,15 +99,17 @@ function windowSize(descriptor: number): number {
 function measureBlocks(
   bytes: Buffer,
   at: number,
-): Pick<FrameMeasure, 'end' | 'boundBytes' | 'blockCount' | 'largestBlockBytes'> {
+): Pick<FrameMeasure, 'end' | 'boundBytes' | 'blockCount' | 'compressedBlockCount' | 'largestBlockBytes'> {
   let boundBytes = 0;
+  let compressedBlockCount = 0;
   let largestBlockBytes = 0;
   for (let blockCount = 1; ; blockCount++) {
     const block = readBlockHeader(bytes, at);
     boundBytes += block.type === BlockType.compressed ? MAX_BLOCK_BYTES : block.size;
+    if (block.type === BlockType.compressed) compressedBlockCount++;
     largestBlockBytes = Math.max(largestBlockBytes, block.size);
     at = block.end;
-    if (block.isLast) return { end: at, boundBytes, blockCount, largestBlockBytes };
+    if (block.isLast) return { end: at, boundBytes, blockCount, compressedBlockCount, largestBlockBytes };
   }
 }
 

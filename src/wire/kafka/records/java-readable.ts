@@ -28,13 +28,15 @@ export function isJavaReadable(codec: CompressionName, bytes: Buffer, body: Buff
   }
 }
 
-/** For bytes that were decompressed in chunks, with `isStrict`. */
+/** For bytes that were decompressed in chunks, with `isStrict`. A chunk of zstd is one block. */
 export function* isJavaReadableInSteps(
   codec: CompressionName,
   bytes: Buffer,
   bodyBytes: number,
+  largestChunkBytes: number,
 ): Steps<boolean> {
   if (codec === 'lz4') return yield* checkLz4ForJava(bytes);
+  if (codec === 'zstd') return isReadableZstd(bytes, bodyBytes, largestChunkBytes);
   return hasReadableFraming(codec, bytes, bodyBytes);
 }
 
@@ -58,10 +60,18 @@ function isReadableGzip(bytes: Buffer, bodyBytes: number): boolean {
 /**
  * Java decodes zstd as a stream, which limits the window, and limits each block to the window. Several frames are
  * too rare to check each.
+ *
+ * Decompression in one step does not report the size of each block, and a second pass over the sequences costs as much
+ * as a rebuild. So without `largestChunkBytes`, only the total output of the compressed blocks is checked.
  */
-function isReadableZstd(bytes: Buffer, bodyBytes: number): boolean {
-  const { end, windowBytes, largestBlockBytes } = measureFrame(bytes, 0);
+function isReadableZstd(bytes: Buffer, bodyBytes: number, largestChunkBytes = 0): boolean {
+  const { end, windowBytes, boundBytes, compressedBlockCount, largestBlockBytes } = measureFrame(bytes, 0);
   if (end !== bytes.length || (bytes.readUInt8(ZSTD_FLAGS_AT) & ZSTD_DICTIONARY_ID) !== 0) return false;
-  const blockBytes = Math.max(largestBlockBytes, Math.min(bodyBytes, MAX_BLOCK_BYTES));
-  return windowBytes <= MAX_WINDOW_BYTES && blockBytes <= Math.min(windowBytes, MAX_BLOCK_BYTES);
+  const blockLimitBytes = Math.min(windowBytes, MAX_BLOCK_BYTES);
+  const otherBlocksBytes = boundBytes - compressedBlockCount * MAX_BLOCK_BYTES;
+  return (
+    windowBytes <= MAX_WINDOW_BYTES &&
+    Math.max(largestBlockBytes, largestChunkBytes) <= blockLimitBytes &&
+    bodyBytes - otherBlocksBytes <= compressedBlockCount * blockLimitBytes
+  );
 }

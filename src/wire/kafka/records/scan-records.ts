@@ -73,14 +73,19 @@ function* scanInChunks(
   const walk = new RecordWalk(count);
   const raw = rawBody(batch);
   let bodyBytes = 0;
+  let largestChunkBytes = 0;
   for (const chunk of decompressInChunks(batch.compression, raw, batch.magic, limitBytes, visitor.isStrict)) {
     bodyBytes += chunk.length;
+    largestChunkBytes = Math.max(largestChunkBytes, chunk.length);
     walk.give(chunk);
     while (walk.next()) visitor.visit(walk);
     if (!isStored) yield CHUNK_US + chunk.length / BYTES_PER_US;
   }
   walk.finish();
-  if (visitor.onUnreadableByJava && !(yield* isJavaReadableInSteps(batch.compression, raw, bodyBytes)))
+  if (
+    visitor.onUnreadableByJava &&
+    !(yield* isJavaReadableInSteps(batch.compression, raw, bodyBytes, largestChunkBytes))
+  )
     visitor.onUnreadableByJava();
   return isStored ? count / RECORDS_PER_US : 0;
 }
