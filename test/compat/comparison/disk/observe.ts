@@ -6,7 +6,8 @@ import { keyedBatch } from '../../../support/kafka/compaction.ts';
 import { Fetch, Produce } from '../../../support/kafka/pairs.ts';
 import { sentBytesPerSecond } from '../../../support/sent-bytes.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
-import { importFrom, type Side } from '../table.ts';
+import { serversOf } from '../side-servers.ts';
+import type { Side } from '../table.ts';
 import { CLUSTERS, type DiskCell, fills, MIB, TOPICS, VOLUMES } from './conditions.ts';
 import { Site } from './site.ts';
 
@@ -37,7 +38,6 @@ export type Observed = {
   readonly warningWithoutCause: boolean;
 };
 
-const SERVER_MODULES = ['kafka/server/broker', 'kafka/config/broker-config', 'zookeeper/server/start'];
 const TIMEOUT_MS = 10_000;
 const VALUE = Buffer.alloc(MIB / 4);
 const LARGE = 'traces';
@@ -252,8 +252,7 @@ async function play(site: Site, cell: DiskCell): Promise<Observed> {
 }
 
 export async function observe(cell: DiskCell, side: Side, seed: number): Promise<Observed> {
-  const modules = await Promise.all(SERVER_MODULES.map((path) => importFrom(side, `src/${path}.js`)));
-  const servers: Servers = Object.assign({}, ...modules);
+  const servers = await serversOf(side);
   const site = new Site(cell, servers, seed);
   const restore = ignoreKilledProcesses();
   return site.cluster.run(0, () => play(site, cell)).finally(restore);
