@@ -1,7 +1,7 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
-import type { ClusterSimulation, Servers } from '../../../support/kafka/cluster-simulation.ts';
+import type { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../../support/kafka/compaction.ts';
 import { Fetch, Produce } from '../../../support/kafka/pairs.ts';
 import { sentBytesPerSecond } from '../../../support/sent-bytes.ts';
