@@ -1,5 +1,5 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
 import { helperChunks } from './bundle-chunks.mjs';
@@ -67,6 +67,12 @@ function minify({ fileName, code: source }) {
   return code;
 }
 
+/** re2js is an entry point. As a chunk, its file would be read with each importer, although its use is deferred. */
+const separateRe2js = {
+  name: 'separate-re2js',
+  resolveId: { filter: { id: /^re2js$/ }, handler: (id) => ({ id, external: true }) },
+};
+
 /** The loader of the other bundles is built separately, so that it is one file. */
 const sharedLoader = {
   name: 'shared-loader',
@@ -98,9 +104,10 @@ const { output } = await build({
     ['validation-worker', 'src/kafka/replica/validation-worker.ts'],
     ['write-worker', 'src/env/node/write-worker.ts'],
     ['sandbox-worker', 'src/env/node/sandbox-worker.ts'],
+    ['re2js', fileURLToPath(import.meta.resolve('re2js'))],
   ]),
   platform: 'node',
-  plugins: [sharedLoader, assembledPrograms, deferredImports, externalImports, plainExports],
+  plugins: [sharedLoader, assembledPrograms, deferredImports, separateRe2js, externalImports, plainExports],
   // Omits a comment with the path of each module.
   experimental: { attachDebugInfo: 'none' },
   // The global is a getter, which the engine calls on every use.
@@ -117,7 +124,7 @@ const { output } = await build({
     externalLiveBindings: false,
     minifyInternalExports: true,
     generatedCode: { symbols: false },
-    paths: { 'code-cache': './code-cache.js' },
+    paths: { 'code-cache': './code-cache.js', re2js: './re2js.js' },
     cleanDir: true,
     // Editors find the documentation in the declarations; here it would be an eighth of the package.
     // Annotations for tree shaking have no use in CommonJS that is already bundled.
