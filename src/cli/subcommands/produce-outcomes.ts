@@ -1,3 +1,4 @@
+import { RESERVE_SETTING } from '../../base/disk-reserve.ts';
 import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
@@ -48,7 +49,9 @@ export class ProduceOutcomes {
 
   /** Warns once of each refusal that needs an operator. Other retries, as after a leader change, are routine. */
   retry({ code, message, partition }: BrokerError): void {
-    if (code !== 'KAFKA_STORAGE_ERROR' && !code.startsWith('NOT_ENOUGH_REPLICAS')) return;
+    // A full leader that may hand over responds as after a leader change, but gives its reason.
+    const isOfDisk = code === 'KAFKA_STORAGE_ERROR' || message.includes(RESERVE_SETTING);
+    if (!isOfDisk && !code.startsWith('NOT_ENOUGH_REPLICAS')) return;
     this.refusals.set(partition, message);
     if (!this.warnedCodes.has(code)) this.output.warn(`${message}. Retrying`);
     this.warnedCodes.add(code);

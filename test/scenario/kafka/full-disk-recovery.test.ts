@@ -55,6 +55,25 @@ it('a full follower downloads one batch a second, and rejoins the ISR after a tr
     }
   }));
 
+it('a full follower downloads little while min.insync.replicas holds the high watermark back', () =>
+  new ClusterSimulation(1, SETTINGS).run(2, async (cluster) => {
+    const partitions = [0, 1, 2, 3, 4, 5, 6, 7];
+    await cluster.createTopic(
+      topic,
+      partitions.map(() => [1, 2]),
+      { 'min.insync.replicas': '2' },
+    );
+    await produce(cluster, partitions);
+    await leaveFree(cluster, 2, RESERVE_BYTES / 2);
+    await produce(cluster, partitions);
+    await cluster.sim.advance(8000);
+    const sentBytes = await sentBytesPerSecond(cluster.sim, 10);
+    assert.ok(sentBytes < 3 * VALUE_BYTES, `${sentBytes} bytes a second`);
+    await leaveFree(cluster, 2, 20 * RESERVE_BYTES);
+    await cluster.sim.advance(6000);
+    assert.equal(await produce(cluster, partitions), ErrorCode.NONE);
+  }));
+
 it('a move to a full log directory logs one error, and finishes when there is room', () =>
   new ClusterSimulation(1, { ...SETTINGS, 'log.dirs': '/a,/b' }).run(1, async (cluster) => {
     const { sim } = cluster;

@@ -33,7 +33,7 @@ export interface Entry extends FollowedPartition {
   settling: boolean;
   /** Offsets behind the leader's high watermark. Undefined before the first response. */
   lag: number | undefined;
-  /** Set from when a full disk refuses fetched records until some are stored, or none is missing. */
+  /** Set from when a full disk refuses fetched records until some are stored, or the leader has deleted them. */
   refusal: DiskFullError | undefined;
 }
 
@@ -70,7 +70,7 @@ export function entryOf(
 export function advance(
   entry: Entry,
   info: AppendInfo,
-  highWatermark: number,
+  leader: { readonly highWatermark: number; readonly logStartOffset: number },
   protocol: ReplicationProtocol,
 ): void {
   const hasRecords = info.lastOffset >= 0;
@@ -78,8 +78,10 @@ export function advance(
     entry.fetchOffset = info.lastOffset + 1;
     if (protocol.truncatesOnFetch && info.lastLeaderEpoch >= 0) entry.lastFetchedEpoch = info.lastLeaderEpoch;
   }
-  entry.lag = Math.max(0, highWatermark - entry.fetchOffset);
-  if (hasRecords || isCaughtUp(entry)) entry.refusal = undefined;
+  entry.lag = Math.max(0, leader.highWatermark - entry.fetchOffset);
+  // Being caught up is not enough: below min.insync.replicas, the high watermark stops before the refused records.
+  const isTrimmed = isCaughtUp(entry) && leader.logStartOffset >= entry.fetchOffset;
+  if (hasRecords || isTrimmed) entry.refusal = undefined;
 }
 
 /** Whether the request behind a response still matches the partition's fetch state. */

@@ -559,7 +559,7 @@ export class ReplicaFetcher {
       return;
     }
     const info = partition.appendFetched(records, fetched, entry.leaderEpoch);
-    advance(entry, info, fetched.highWatermark, this.settings.protocol);
+    advance(entry, info, fetched, this.settings.protocol);
     if (entry.refusal?.wouldRecur(log.space)) this.delay(entry);
   }
 
