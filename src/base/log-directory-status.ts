@@ -16,8 +16,8 @@ export const INCOMPLETE_LOGS_KEY = 'streamkeeper.logs.incomplete';
 export const STRAY_LOGS_KEY = 'streamkeeper.logs.stray';
 
 export const INCOMPLETE_LOG_REMEDY =
-  "if the partition's leader is another broker that lacks no segments, stop this broker, delete the partition's directory, " +
-  'and start the broker, which then fetches the whole partition; otherwise keep the directory';
+  "if the partition's leader is another broker that lacks no segments, stop this broker, move the partition's directory out of log.dirs, " +
+  'and start the broker, which then fetches the whole partition. Keep the old directory until the new copy has all its records';
 
 export const STRAY_LOG_REMEDY =
   'delete a -stray directory when its partition is in sync and you do not need its records; the broker can keep running';

@@ -289,6 +289,8 @@ export class LogDirectory {
             'log.dirs should contain only logs',
         );
       } else if (parsed.kind === 'delete') this.removeLater(path, 0);
+      else if (parsed.kind === 'stray' && name.startsWith(`${METADATA_LOG}.`))
+        log.warn(`Ignoring ${path}: it is marked as stray. Keep it while you may need to undo the migration`);
       else if (parsed.kind === 'stray')
         log.warn(`Ignoring ${path}: it is marked as stray. To free its space, ${STRAY_LOG_REMEDY}`);
       else found.push({ name, key: topicPartitionKey(parsed.topicPartition), parsed });
