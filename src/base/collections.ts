@@ -44,3 +44,8 @@ export function withItem<T>(list: T[] | undefined, item: T): T[] {
   list?.push(item);
   return list ?? [item];
 }
+
+/** The items from `index` on, followed by those before it. */
+export function startingAt<T>(items: readonly T[], index: number): T[] {
+  return [...items.slice(index), ...items.slice(0, index)];
+}

@@ -99,6 +99,19 @@ export interface ConnectOptions {
   timeoutMs?: number;
   /** Local address to connect from. */
   localHost?: string;
+  /** Starts at a random address of the name, because each address is a server of its own. */
+  isAnyAddress?: boolean;
+}
+
+/** The connection timeout ended before the host's name was resolved. */
+export class LookupTimeoutError extends Error {
+  readonly code: string = 'ETIMEDOUT';
+
+  constructor({ host, port }: ConnectOptions) {
+    super(
+      `cannot connect to ${host}:${port}: ETIMEDOUT during the DNS lookup: check this machine's name servers`,
+    );
+  }
 }
 
 /** TCP. Failures carry Node's error codes (`EADDRINUSE`, `ECONNREFUSED`, `ETIMEDOUT`, ...) in `code`. */

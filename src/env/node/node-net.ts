@@ -1,24 +1,23 @@
-import dns from 'node:dns';
 import { lookup, lookupService } from 'node:dns/promises';
 import * as net from 'node:net';
 import { hostname } from 'node:os';
 import { isError } from '../../base/realm.ts';
-import { type Connection, type ConnectOptions, KEEP_ALIVE_MS, type Listener, type Net } from '../net.ts';
+import {
+  type Connection,
+  type ConnectOptions,
+  KEEP_ALIVE_MS,
+  type Listener,
+  LookupTimeoutError,
+  type Net,
+} from '../net.ts';
 import { NodeConnection } from './node-connection.ts';
+import { bindAddresses, lookupOptions } from './node-lookup.ts';
 import { LINGER_MS } from './socket-connection.ts';
 import { hasNativeHandle } from './socket-handle.ts';
 import { SocketReader } from './socket-reader.ts';
 import { unfakedTime } from './unfaked-time.ts';
 
 const DEFAULT_BACKLOG = 511;
-
-/** Connects to `localhost` over IPv4 if possible, as Java does, because ACLs and limits usually name 127.0.0.1. */
-const IPV4_FIRST: Partial<net.TcpNetConnectOpts> = {
-  lookup: (host, options, done) => dns.lookup(host, { ...options, order: 'ipv4first' }, done),
-  autoSelectFamily: true,
-  // With Node's default, a short pause of the event loop would abandon an established IPv4 connection.
-  autoSelectFamilyAttemptTimeout: 5000,
-};
 
 const listeners = new Set<Listener>();
 
@@ -84,22 +83,25 @@ export class NodeNet implements Net {
     const target = `${options.host}:${options.port}`;
     return new Promise((resolve, reject) => {
       const inlet = new SocketReader();
-      // With a local address, Node tries only the first address of the host.
-      const prefersIpv4 = options.host.toLowerCase() === 'localhost' && options.localHost === undefined;
       const socket = net.connect({
-        ...(prefersIpv4 ? IPV4_FIRST : {}),
+        ...lookupOptions(options),
         onread: inlet.onread,
         host: options.host,
         port: options.port,
         noDelay: true,
         ...(options.localHost === undefined ? {} : { localAddress: options.localHost }),
       });
+      let isResolved = net.isIP(options.host) !== 0;
+      socket.once('lookup', () => {
+        isResolved = true;
+      });
       const fail = (code: string): void => {
         clearTimeout(timer);
         socket.removeAllListeners();
         socket.on('error', () => undefined);
         socket.destroy();
-        reject(new SystemError(code, `cannot connect to ${target}`));
+        if (code === 'ETIMEDOUT' && !isResolved) reject(new LookupTimeoutError(options));
+        else reject(new SystemError(code, `cannot connect to ${target}`));
       };
       const timer =
         options.timeoutMs === undefined ? undefined : setTimeout(() => fail('ETIMEDOUT'), options.timeoutMs);
@@ -141,11 +143,10 @@ export class NodeNet implements Net {
     }
   }
 
-  /** Resolves a name, preferring IPv4 as Java does, because clients try IPv4 first. */
   private async bindAddress(host: string, port: number): Promise<string> {
     if (net.isIP(host) !== 0) return host;
     try {
-      return (await lookup(host, { order: 'ipv4first' })).address;
+      return (await bindAddresses.find(host)).address;
     } catch (error) {
       const code = isError(error) ? codeOf(error) : 'ENOTFOUND';
       throw new SystemError(code, `cannot listen on ${host}:${port}`);

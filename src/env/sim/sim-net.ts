@@ -1,5 +1,8 @@
+import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
+import { pause } from '../../base/pause.ts';
 import { FileSystemError } from '../memory/file-system-error.ts';
-import type { Connection, ConnectOptions, Listener, Net } from '../net.ts';
+import { NameLookups } from '../name-lookups.ts';
+import { type Connection, type ConnectOptions, type Listener, LookupTimeoutError, type Net } from '../net.ts';
 import type { Timer } from '../timers.ts';
 import { SimConnection } from './sim-connection.ts';
 import type { SimMachine } from './sim-machine.ts';
@@ -9,16 +12,21 @@ import type { SimProcess } from './sim-process.ts';
 const DEFAULT_CONNECT_TIMEOUT_MS = 60_000;
 /** Delay before a connection attempt resends its SYN. */
 const SYN_RETRY_MS = 1000;
+/** As in Node. */
+const LOOKUPS_AT_A_TIME = 2;
 const LOOPBACK_ADDRESS = '127.0.0.1';
 
 /** The network as one process sees it. */
 export class SimNet implements Net {
   private readonly network: SimNetwork;
   private readonly process: SimProcess;
+  private readonly names: NameLookups<string[]>;
 
   constructor(network: SimNetwork, process: SimProcess) {
     this.network = network;
     this.process = process;
+    const threads = new ConcurrencyLimiter(LOOKUPS_AT_A_TIME);
+    this.names = new NameLookups(process.timers, (name) => threads.run(() => this.askNameServer(name)));
   }
 
   async listen(
@@ -27,6 +35,7 @@ export class SimNet implements Net {
   ): Promise<Listener> {
     this.process.check();
     this.needDescriptor();
+    if (this.needsLookup(options.host)) await this.names.find(options.host);
     const owner = this.process.host;
     const host = this.bindAddress(options.host);
     const port = options.port === 0 ? this.network.freePort(owner) : options.port;
@@ -53,7 +62,7 @@ export class SimNet implements Net {
     this.needDescriptor();
     return new Promise((resolve, reject) => {
       const attempt = new ConnectAttempt(this.network, this.process, options, { resolve, reject });
-      attempt.begin();
+      attempt.begin(this.needsLookup(options.host) ? this.names.find(options.host) : undefined);
     });
   }
 
@@ -71,6 +80,17 @@ export class SimNet implements Net {
 
   async canonicalHostname(): Promise<string> {
     return this.process.host.name;
+  }
+
+  private needsLookup(host: string | undefined): host is string {
+    return this.network.dns !== undefined && host !== undefined && this.network.hosts.has(host);
+  }
+
+  private async askNameServer(name: string): Promise<string[]> {
+    const { delayMs = 0, errorCode } = this.network.dns ?? {};
+    await pause(this.process.timers, delayMs);
+    if (errorCode !== undefined) throw new FileSystemError(errorCode, `cannot resolve ${name}`);
+    return this.resolve(name);
   }
 
   private needDescriptor(): void {
@@ -99,6 +119,7 @@ class ConnectAttempt {
   private timeout: Timer | undefined;
   private over = false;
   private accepted = false;
+  private isResolved = false;
 
   constructor(
     network: SimNetwork,
@@ -112,7 +133,7 @@ class ConnectAttempt {
     this.promise = promise;
   }
 
-  begin(): void {
+  begin(lookup: Promise<unknown> | undefined): void {
     const { host, port, timeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.options;
     const target = isLoopback(host) ? this.process.host : this.network.findHost(host);
     const label = `connect ${host}:${port}`;
@@ -121,10 +142,16 @@ class ConnectAttempt {
       return;
     }
     this.timeout = this.process.after(timeoutMs, `${label} timeout`, () => this.fail('ETIMEDOUT'));
-    this.sendSyn(target);
+    if (lookup === undefined) this.sendSyn(target);
+    else
+      lookup.then(
+        () => this.sendSyn(target),
+        ({ code }: FileSystemError) => this.fail(code),
+      );
   }
 
   private sendSyn(target: SimMachine): void {
+    this.isResolved = true;
     if (this.over || this.accepted) return;
     const [from, to] = [this.process.host.name, target.name];
     this.process.after(this.network.delayMs(from, to), `knock ${to}:${this.options.port}`, () => {
@@ -198,7 +225,8 @@ class ConnectAttempt {
     this.over = true;
     this.timeout?.cancel();
     const { host, port } = this.options;
-    this.promise.reject(new FileSystemError(code, `cannot connect to ${host}:${port}`));
+    if (code === 'ETIMEDOUT' && !this.isResolved) this.promise.reject(new LookupTimeoutError(this.options));
+    else this.promise.reject(new FileSystemError(code, `cannot connect to ${host}:${port}`));
   }
 }
 

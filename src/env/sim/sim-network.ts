@@ -34,6 +34,12 @@ export interface TcpConditions {
   silentPowerLoss: boolean;
 }
 
+/** How the name server responds. */
+export interface DnsConditions {
+  readonly delayMs: number;
+  readonly errorCode?: 'EAI_AGAIN' | 'ENOTFOUND';
+}
+
 const LOOPBACK: LinkConditions = {
   minDelayMs: 0.01,
   maxDelayMs: 0.05,
@@ -116,6 +122,8 @@ export class SimNetwork {
     fullBytes: 256 * 1024,
     silentPowerLoss: false,
   };
+  /** Applies to connecting and listening. Without it, a name needs no lookup. */
+  dns: DnsConditions | undefined;
   readonly hosts: Map<string, SimMachine> = new Map();
   private readonly listeners = new Set<SimListener>();
   /** The last ephemeral port that each host assigned. */
@@ -123,6 +131,7 @@ export class SimNetwork {
   private readonly links = new Map<string, Map<string, LinkConditions>>();
   /** Both ends of all connections that are not closed. */
   private readonly ends = new Set<NetworkEnd>();
+  private readonly silentEnds = new WeakSet<NetworkEnd>();
   /** Pipes with packets held by a blocked path. */
   private readonly waitingPipes = new Set<Pipe>();
   private readonly dependencies: NetworkDependencies;
@@ -175,12 +184,19 @@ export class SimNetwork {
    * completed requests.
    */
   breakConnections(left: readonly string[], right: readonly string[]): void {
-    for (const end of [...this.ends]) {
+    for (const end of this.endsBetween(left, right)) end.cut();
+  }
+
+  /** The open connections between the two groups deliver nothing more, as if a gateway had forgotten them. New ones work. */
+  silenceConnections(left: readonly string[], right: readonly string[]): void {
+    for (const end of this.endsBetween(left, right)) this.silentEnds.add(end);
+  }
+
+  private endsBetween(left: readonly string[], right: readonly string[]): NetworkEnd[] {
+    return [...this.ends].filter((end) => {
       const [near, far] = [end.process.host.name, end.remoteName];
-      const isBetween =
-        (left.includes(near) && right.includes(far)) || (left.includes(far) && right.includes(near));
-      if (isBetween) end.cut();
-    }
+      return (left.includes(near) && right.includes(far)) || (left.includes(far) && right.includes(near));
+    });
   }
 
   findHost(nameOrAddress: string): SimMachine | undefined {
@@ -288,9 +304,10 @@ export class SimNetwork {
     });
   }
 
-  /** Whether packets go unacknowledged, because the path is blocked or the receiver has no power. */
+  /** Whether packets go unacknowledged, because the connection is silent, the path is blocked or the receiver has no power. */
   private isCut({ from, to }: Pipe): boolean {
     return (
+      this.silentEnds.has(from) ||
       this.link(from.process.host.name, to.process.host.name).blocked ||
       (this.tcp.silentPowerLoss && !to.process.host.hasPower)
     );

@@ -1,6 +1,6 @@
 import { isError } from '../../../base/realm.ts';
 import type { Env } from '../../../env/env.ts';
-import type { Connection } from '../../../env/net.ts';
+import { type Connection, LookupTimeoutError } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
 import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
@@ -22,6 +22,8 @@ export async function openSocket(
   try {
     connection = await env.net.connect(to);
   } catch (cause) {
+    if (cause instanceof LookupTimeoutError)
+      throw new NetworkError('unreachable', cause.message, { cause, address });
     const why = isError(cause) && 'code' in cause ? cause.code : cause;
     throw new NetworkError('unreachable', `cannot connect to ${host}:${port}: ${why}`, { cause, address });
   }

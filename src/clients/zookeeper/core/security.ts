@@ -61,7 +61,7 @@ export async function openConnection(
   timeoutMs: number,
   { shakeHands }: ZooKeeperSecurity,
 ): Promise<Connection> {
-  const reconnect = (): Promise<Connection> => env.net.connect({ host, port, timeoutMs });
+  const reconnect = (): Promise<Connection> => env.net.connect({ host, port, timeoutMs, isAnyAddress: true });
   const connection = await reconnect();
   return shakeHands === undefined ? connection : shakeHands(connection, { host, timeoutMs, reconnect });
 }

@@ -114,6 +114,11 @@ export class SessionConnection {
     this.security = options.security;
     this.lastZxidSeen = options.greeting.lastZxidSeen;
     this.frames = new FrameAssembler(options.maxFrameBytes, checkResponseLength);
+    // The network's timeout starts first, because its error tells a slow name server from a silent host.
+    env.net.connect({ ...server, timeoutMs: options.timeoutMs, isAnyAddress: true }).then(
+      (connection) => this.secure(connection, options),
+      (error: Error) => this.lose(error.message),
+    );
     this.timer = env.timers.after(options.timeoutMs, () => {
       const reason = `${this.name} did not respond within ${options.timeoutMs} ms`;
       this.lose(
@@ -121,10 +126,6 @@ export class SessionConnection {
         this.isInHandshake ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
       );
     });
-    env.net.connect({ ...server, timeoutMs: options.timeoutMs }).then(
-      (connection) => this.secure(connection, options),
-      (error: Error) => this.lose(error.message),
-    );
   }
 
   get name(): string {

@@ -1,0 +1,51 @@
+import dns, { type LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
+import type { LookupFunction, TcpNetConnectOpts } from 'node:net';
+import { promisify } from 'node:util';
+import { groupBy, startingAt } from '../../base/collections.ts';
+import { NameLookups } from '../name-lookups.ts';
+import type { ConnectOptions } from '../net.ts';
+import { nodeRandom } from './node-random.ts';
+import { unfakedTime } from './unfaked-time.ts';
+
+/** Connects to `localhost` over IPv4 if possible, as Java does, because ACLs and limits usually name 127.0.0.1. */
+const IPV4_FIRST: Partial<TcpNetConnectOpts> = {
+  lookup: (host, options, done) => dns.lookup(host, { ...options, order: 'ipv4first' }, done),
+  autoSelectFamily: true,
+  // With Node's default, a short pause of the event loop would abandon an established IPv4 connection.
+  autoSelectFamilyAttemptTimeout: 5000,
+};
+
+/** All environments share these lookups, because they also share Node's threads. The hints are those of `net.connect`. */
+const peers = new NameLookups<LookupAddress[]>(unfakedTime.timers, (host) =>
+  promisify(dns.lookup)(host, { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }),
+);
+
+/** The address that a name binds. Prefers IPv4 as Java does, because clients try IPv4 first. */
+export const bindAddresses: NameLookups<LookupAddress> = new NameLookups(unfakedTime.timers, (host) =>
+  lookup(host, { order: 'ipv4first' }),
+);
+
+/** The options of `net.connect` that find the addresses of a host. */
+export function lookupOptions({ host, localHost, isAnyAddress }: ConnectOptions): Partial<TcpNetConnectOpts> {
+  // With a local address, Node tries only the first address of the host.
+  if (host.toLowerCase() === 'localhost') return localHost === undefined ? IPV4_FIRST : {};
+  const find: LookupFunction = (_, { all }, done) => {
+    peers.find(host).then(
+      (found) => {
+        const addresses = isAnyAddress ? fromRandomAddress(found) : found;
+        if (all) done(null, addresses);
+        else done(null, addresses[0]?.address ?? '', addresses[0]?.family);
+      },
+      (error: NodeJS.ErrnoException) => done(error, []),
+    );
+  };
+  return { lookup: find };
+}
+
+/** Starts each address family at a random address, and keeps the order of the families. */
+function fromRandomAddress(addresses: readonly LookupAddress[]): LookupAddress[] {
+  return [...groupBy(addresses, ({ family }) => family).values()].flatMap((same) =>
+    startingAt(same, nodeRandom.below(same.length)),
+  );
+}
