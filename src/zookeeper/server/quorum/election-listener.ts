@@ -39,16 +39,22 @@ const BIND_PAUSE_MS = 1000;
 /** Maximum number of unidentified connections. Beyond it, the oldest is closed. */
 const MAX_UNIDENTIFIED = 64;
 
+/** The remedy if a port cannot be bound because the server's own name does not resolve. */
+export function unresolvedNameRemedy(error: unknown): string | undefined {
+  if (!/ENOTFOUND|EAI_/.test(errorMessage(error))) return undefined;
+  return 'The name does not resolve: correct it, add it to DNS or the hosts file, or set quorumListenOnAllIPs=true to listen on every address';
+}
+
 /** The election port cannot be bound. */
 export class ElectionPortError extends Error {
   override name = 'ElectionPortError';
 
   constructor({ host, port }: BindAddress, cause: unknown) {
     const reason = errorMessage(cause);
-    const remedy = /ENOTFOUND|EAI_/.test(reason)
-      ? 'The name does not resolve: correct it, or add it to DNS or the hosts file. If it resolves only after the start, ' +
-        'set electionPortBindRetry=0 to keep trying, or quorumListenOnAllIPs=true to listen on every address'
-      : 'Check that the number in myid is correct, and that no other server uses it';
+    const remedy =
+      unresolvedNameRemedy(cause)?.concat(
+        '. If it resolves only after the start, set electionPortBindRetry=0 to keep trying',
+      ) ?? 'Check that the number in myid is correct, and that no other server uses it';
     super(
       `cannot listen for elections on ${host ?? '*'}:${port}, the address in this server's server.N line: ${reason}. ${remedy}`,
       { cause },

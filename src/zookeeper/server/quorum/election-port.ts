@@ -76,6 +76,8 @@ export class ElectionPort {
   private readonly options: ElectionPortOptions;
   private readonly listener: ElectionListener;
   private readonly links = new Map<number, ElectionLink>();
+  /** The links that were open when the election began, and have delivered nothing since. */
+  private silent = new Map<number, ElectionLink>();
   private readonly dialing = new Set<number>();
   /** The address that each server last connected from, and the one that it announced. */
   private readonly callers = new Map<number, string>();
@@ -147,6 +149,20 @@ export class ElectionPort {
   /** Whether at least one server has no message left in its queue (haveDelivered). */
   hasDelivered(): boolean {
     return [...this.sent.keys()].some((id) => !this.waiting.has(id));
+  }
+
+  electionStarted(): void {
+    this.silent = new Map(this.links);
+  }
+
+  /** Links are idle between elections, so a firewall may have forgotten them. After a cut, TCP resends minutes late. */
+  closeSilentLinks(): void {
+    for (const [id, link] of this.silent) {
+      if (this.links.get(id) !== link) continue;
+      this.options.env.log.info('closing an election connection that has delivered nothing', { id });
+      link.destroy();
+      this.lost(id);
+    }
   }
 
   /** Immediately connects to every server that has a queued message. */
@@ -276,7 +292,7 @@ export class ElectionPort {
     if (id >= 0) this.callers.set(id, caller);
     if (before === undefined || before === caller || !this.links.has(id)) return;
     this.duplicates.warn(
-      'a connected server also connects from another address: check for a duplicate myid',
+      'a connected server also connects from another address: check for a duplicate myid, unless its address has changed',
       {
         id,
         remoteHost,
@@ -345,6 +361,7 @@ export class ElectionPort {
   }
 
   private receive(from: number, frame: Buffer): void {
+    this.silent.delete(from);
     const notification = this.decode(from, frame);
     if (notification !== undefined) this.options.received(from, notification);
   }

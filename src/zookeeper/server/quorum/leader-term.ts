@@ -14,6 +14,7 @@ import type { LearnerHandler, LearnerLink } from '../../zab/learner-handler.ts';
 import { type ForwardedRequest, plainPacket } from '../../zab/packets.ts';
 import type { LocalSessionServer } from '../roles/local-session-server.ts';
 import { PrimaryServer } from '../roles/primary-server.ts';
+import { unresolvedNameRemedy } from './election-listener.ts';
 import {
   localSessionsOf,
   maxPacketBytes,
@@ -127,7 +128,9 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
         this.later(() => this.leader.start());
       },
       (error: unknown) => {
-        env.log.error('cannot listen for learners: free the quorum port of this server, or give it another', {
+        const remedy =
+          unresolvedNameRemedy(error) ?? 'Free the quorum port of this server, or give it another';
+        env.log.error(`cannot listen for learners. ${remedy}`, {
           error: String(error),
         });
         this.leader.end('the quorum port cannot be bound');

@@ -58,6 +58,9 @@ export type QuorumPeerState = 'LOOKING' | 'LEADING' | 'FOLLOWING' | 'OBSERVING' 
 /** Delay before a server without a leader starts serving reads (QuorumPeer.run). */
 const READ_ONLY_AFTER_MS = 2000;
 
+/** How long an election waits for a notification on a connection that was already open. */
+const MAX_LINK_SILENCE_MS = 5000;
+
 /** Longer than an election among servers that start a few seconds apart. */
 const FIRST_WARNING_MS = 15_000;
 const WARNING_INTERVAL_MS = 60_000;
@@ -209,7 +212,11 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private beginLooking(): void {
     this.core.stats.lookingCount++;
     this.lookingSinceMs = this.core.monotonicMs();
-    this.warnOfNoQuorumAfter(FIRST_WARNING_MS);
+    this.electionPort.electionStarted();
+    this.noQuorumTimer = this.env.timers.after(MAX_LINK_SILENCE_MS, () => {
+      this.electionPort.closeSilentLinks();
+      this.warnOfNoQuorumAfter(FIRST_WARNING_MS - MAX_LINK_SILENCE_MS);
+    });
     this.election.startLooking();
     this.awaitReadOnly();
   }
