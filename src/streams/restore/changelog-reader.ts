@@ -98,6 +98,7 @@ export class ChangelogReader {
     this.listener = listener;
     this.changed = new Condition(env.timers);
     this.cluster = new Cluster(env, options);
+    this.cluster.spreadsLookups = true;
     this.consumer = new Consumer(env, {
       ...options,
       isolationLevel: 'read_committed',

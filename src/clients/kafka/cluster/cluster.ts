@@ -22,8 +22,9 @@ import { BootstrapList } from './bootstrap-list.ts';
 import { BrokerPool, type Channel, type OpenConnection } from './broker-pool.ts';
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
+import { connectCandidates } from './connect-candidates.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
-import { type ConnectCandidate, firstReachable } from './first-reachable.ts';
+import { firstReachable } from './first-reachable.ts';
 import { hedged } from './hedged-request.ts';
 import { metadataAfter } from './metadata-after.ts';
 import { MissingLeaders } from './missing-leaders.ts';
@@ -101,6 +102,11 @@ export class Cluster {
   readonly env: Env;
   readonly settings: ClusterSettings;
   readonly missingLeaders: MissingLeaders;
+  /**
+   * @internal Whether lookups go to a random one of the least loaded brokers, so that a broker with stale metadata does
+   * not get them all. An admin client keeps to the first, so that successive calls see each change once it has appeared.
+   */
+  spreadsLookups = false;
   private pool: BrokerPool;
   private readonly bootstrapList: BootstrapList | undefined;
   private troubles: ConnectionTroubles;
@@ -553,35 +559,19 @@ export class Cluster {
   }
 
   private connectToAny(): Promise<OpenConnection> {
-    const connect = (): Promise<OpenConnection> =>
-      firstReachable(this.env.timers, this.connectCandidates(), this.isImpatient ? HEAD_START_MS : undefined);
+    const connect = (): Promise<OpenConnection> => {
+      const { env, pool, isImpatient, spreadsLookups } = this;
+      const candidates = connectCandidates({
+        random: env.random,
+        pool,
+        nodes: [...this.known.brokers.values()],
+        bootstrap: () => this.bootstrapList?.addresses ?? this.settings.bootstrap,
+        isImpatient,
+        spreadsLookups,
+      });
+      return firstReachable(env.timers, candidates, isImpatient ? HEAD_START_MS : undefined);
+    };
     return this.bootstrapList?.connectWith(connect) ?? connect();
-  }
-
-  /** Yields connected brokers (least loaded first), then other known brokers, then the bootstrap servers. */
-  private *connectCandidates(): Generator<ConnectCandidate, void> {
-    const { pool, isImpatient } = this;
-    const { random } = this.env;
-    const way = (isBootstrap: boolean, connect: ConnectCandidate['connect']): ConnectCandidate => ({
-      isBootstrap,
-      connect: isImpatient ? async () => pool.ensureResponsive(await connect()) : connect,
-    });
-    const nodes = [...this.known.brokers.values()];
-    const connected = nodes
-      .map((node) => ({ node, load: pool.loadOf(node) }))
-      .filter((entry): entry is { node: BrokerNode; load: number } => entry.load !== undefined)
-      .sort((a, b) => a.load - b.load)
-      .map(({ node }) => node);
-    for (const node of connected) yield way(false, () => pool.toBroker(node, 'data'));
-    const others = nodes.filter((node) => !connected.includes(node) && !pool.isBackingOff(node));
-    while (others.length > 0)
-      for (const node of others.splice(random.below(others.length), 1))
-        yield way(false, () => pool.toBroker(node, 'data'));
-    const bootstrap = this.bootstrapList?.addresses ?? this.settings.bootstrap;
-    if (bootstrap.length === 0) return;
-    const start = random.below(bootstrap.length);
-    for (const address of [...bootstrap.slice(start), ...bootstrap.slice(0, start)])
-      yield way(true, () => pool.toBootstrap(address));
   }
 
   private notifyListeners(): void {

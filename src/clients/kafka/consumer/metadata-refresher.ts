@@ -41,6 +41,7 @@ export class MetadataRefresher {
 
   constructor(cluster: Cluster, subscription: Subscription, options: RefresherOptions) {
     this.cluster = cluster;
+    cluster.spreadsLookups = true;
     this.subscription = subscription;
     this.options = options;
     const { metadataMaxAgeMs, retryBackoffMs } = cluster.settings;

@@ -111,6 +111,7 @@ export class ShareFetcher {
   constructor(cluster: Cluster, options: FetcherOptions) {
     this.cluster = cluster;
     this.options = options;
+    cluster.spreadsLookups = true;
     this.backoffs = new PartitionBackoffs(cluster, () => this.pump());
     this.stopListening = cluster.onMetadata(() => this.pump());
   }
