@@ -57,6 +57,7 @@ export class AlterPartitionQueue implements IsrChanges {
    */
   private readonly pending = new Map<string, Pending>();
   private isRequestInFlight = false;
+  private lastErrorCode: number = ErrorCode.NONE;
   private closed = false;
   private timer: Timer | undefined;
 
@@ -110,9 +111,11 @@ export class AlterPartitionQueue implements IsrChanges {
   }
 
   private onResponse(requested: readonly Pending[], { errorCode, partitions }: AlterPartitionResult): void {
+    const isRepeated = errorCode === this.lastErrorCode;
+    this.lastErrorCode = errorCode;
     if (errorCode !== ErrorCode.NONE) {
       const error = errorOf(errorCode).name;
-      this.env.log.info('the controller is not accepting ISR changes; retrying', { error });
+      if (!isRepeated) this.env.log.info('the controller is not accepting ISR changes; retrying', { error });
       this.scheduleNext(RETRY_MS);
       return;
     }

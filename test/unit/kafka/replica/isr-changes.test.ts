@@ -90,6 +90,21 @@ class Queue {
 }
 
 describe('the queue of ISR changes', () => {
+  it("logs the controller's refusal once, and again after a success", async (t) => {
+    const all = new Queue();
+    const { mock } = t.mock.method(all.env.log, 'info');
+    const { NONE, STALE_BROKER_EPOCH: STALE } = ErrorCode;
+    const counts: number[] = [];
+    all.submit(0);
+    for (const errorCode of [STALE, STALE, NONE, STALE]) {
+      await all.pass(100);
+      all.asked.at(-1)?.answer({ errorCode, partitions: [] });
+      await all.pass();
+      counts.push(mock.callCount());
+    }
+    assert.deepEqual(counts, [1, 1, 1, 2]);
+  });
+
   it('sends the queued changes together, one request at a time', async () => {
     const all = new Queue();
     all.submit(0);
