@@ -26,7 +26,7 @@ import { connectCandidates } from './connect-candidates.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
 import { firstReachable } from './first-reachable.ts';
 import { hedged } from './hedged-request.ts';
-import { metadataAfter } from './metadata-after.ts';
+import { hasSameTopics, isRefreshOf, metadataAfter } from './metadata-after.ts';
 import { MissingLeaders } from './missing-leaders.ts';
 
 export type CoordinatorType = 'group' | 'transaction' | 'share';
@@ -68,6 +68,8 @@ export interface RequestOptions {
   readonly inBackground?: boolean;
   /** With the target `any`, also asks a second broker if the response is late. Default false. */
   readonly isHedged?: boolean;
+  /** @internal With the target `any`, asks a random one of the least loaded brokers instead of the first. */
+  readonly isSpread?: boolean;
 }
 
 export interface RetryOptions {
@@ -211,16 +213,21 @@ export class Cluster {
     allowAutoTopicCreation: boolean,
     target: Target = 'any',
   ): Promise<ClusterMetadata> {
-    const response = await this.request(
-      target,
-      { request: MetadataRequest, response: MetadataResponse },
-      (version) => ({
-        // In version 0 an empty list means all topics, and there is no way to request none.
-        topics: topics === null ? (version === 0 ? [] : null) : topics.map((name) => ({ name })),
-        ...(version >= 4 ? { allowAutoTopicCreation } : {}),
-      }),
-      { isHedged: true },
-    );
+    const ask = (isSpread: boolean) =>
+      this.request(
+        target,
+        { request: MetadataRequest, response: MetadataResponse },
+        (version) => ({
+          // In version 0 an empty list means all topics, and there is no way to request none.
+          topics: topics === null ? (version === 0 ? [] : null) : topics.map((name) => ({ name })),
+          ...(version >= 4 ? { allowAutoTopicCreation } : {}),
+        }),
+        { isHedged: true, isSpread },
+      );
+    const isSpread = this.spreadsLookups && target === 'any' && isRefreshOf(this.known, topics);
+    let response = await ask(isSpread);
+    // Unlike leaders, topics have no epoch. Between two brokers that disagree, one would be recreated again and again.
+    if (isSpread && !hasSameTopics(this.known, response, topics === null)) response = await ask(false);
     this.troubles.responded(response.brokers);
     throwIfError(response.errorCode, 'metadata of the cluster');
     const requested = topics === null ? undefined : new Set(topics);
@@ -345,7 +352,7 @@ export class Cluster {
     const nodeId = await unlessAborted(this.nodeOf(target), signal);
     const channel = options.channel ?? (typeof target === 'object' ? 'coordinator' : 'data');
     try {
-      const connecting = this.connectWithTimeout(nodeId, channel, timeoutMs);
+      const connecting = this.connectWithTimeout(nodeId, channel, options);
       const open = await unlessAborted(connecting, signal);
       const version = open.versions.highest(messages.request, options.versions);
       const draft = typeof body === 'function' ? (body as (version: number) => Draft<Q>)(version) : body;
@@ -433,6 +440,7 @@ export class Cluster {
       {
         versions: { min: coordinator === 'group' ? 0 : 1, max: FindCoordinatorRequest.versions.max },
         isHedged: true,
+        isSpread: this.spreadsLookups,
       },
     );
     const found = response.coordinators[0] ?? response;
@@ -528,8 +536,9 @@ export class Cluster {
    * The connection attempt continues after the timeout, so that a slow authentication can serve a later
    * request.
    */
-  private connectWithTimeout(nodeId: number | undefined, channel: Channel, timeoutMs: number | undefined) {
-    const connecting = this.connect(nodeId, channel);
+  private connectWithTimeout(nodeId: number | undefined, channel: Channel, options: RequestOptions) {
+    const { timeoutMs, isSpread } = options;
+    const connecting = this.connect(nodeId, channel, isSpread);
     if (!this.isImpatient || nodeId === undefined || timeoutMs === undefined) return connecting;
     // Wait out the reconnect backoff: the connection error that follows is more informative than a timeout.
     const node = this.known.brokers.get(nodeId);
@@ -543,9 +552,13 @@ export class Cluster {
     });
   }
 
-  private async connect(nodeId: number | undefined, channel: Channel): Promise<OpenConnection> {
+  private async connect(
+    nodeId: number | undefined,
+    channel: Channel,
+    isSpread = false,
+  ): Promise<OpenConnection> {
     if (this.closed) throw new KafkaError('CLOSED', 'the client is closed');
-    if (nodeId === undefined) return this.connectToAny();
+    if (nodeId === undefined) return this.connectToAny(isSpread);
     const node = this.known.brokers.get(nodeId) ?? (await this.refresh()).brokers.get(nodeId);
     if (node !== undefined) return this.pool.toBroker(node, channel);
     const gone = new BrokerError(
@@ -558,16 +571,16 @@ export class Cluster {
     throw Object.assign(gone, { retriable: true });
   }
 
-  private connectToAny(): Promise<OpenConnection> {
+  private connectToAny(isSpread: boolean): Promise<OpenConnection> {
     const connect = (): Promise<OpenConnection> => {
-      const { env, pool, isImpatient, spreadsLookups } = this;
+      const { env, pool, isImpatient } = this;
       const candidates = connectCandidates({
         random: env.random,
         pool,
         nodes: [...this.known.brokers.values()],
         bootstrap: () => this.bootstrapList?.addresses ?? this.settings.bootstrap,
         isImpatient,
-        spreadsLookups,
+        isSpread,
       });
       return firstReachable(env.timers, candidates, isImpatient ? HEAD_START_MS : undefined);
     };

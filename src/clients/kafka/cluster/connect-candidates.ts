@@ -11,17 +11,17 @@ interface CandidateOptions {
   readonly nodes: readonly BrokerNode[];
   readonly bootstrap: () => readonly Address[];
   readonly isImpatient: boolean;
-  readonly spreadsLookups: boolean;
+  readonly isSpread: boolean;
 }
 
 /** Yields connected brokers (least loaded first), then other known brokers, then the bootstrap servers. */
 export function* connectCandidates(options: CandidateOptions): Generator<ConnectCandidate, void> {
-  const { random, pool, nodes, isImpatient, spreadsLookups } = options;
+  const { random, pool, nodes, isImpatient, isSpread } = options;
   const way = (isBootstrap: boolean, connect: ConnectCandidate['connect']): ConnectCandidate => ({
     isBootstrap,
     connect: isImpatient ? async () => pool.ensureResponsive(await connect()) : connect,
   });
-  const connected = startingAt(nodes, spreadsLookups && nodes.length > 1 ? random.below(nodes.length) : 0)
+  const connected = startingAt(nodes, isSpread && nodes.length > 1 ? random.below(nodes.length) : 0)
     .map((node) => ({ node, load: pool.loadOf(node) }))
     .filter((entry): entry is { node: BrokerNode; load: number } => entry.load !== undefined)
     .sort((a, b) => a.load - b.load)

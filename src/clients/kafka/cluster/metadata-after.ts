@@ -32,6 +32,27 @@ export function metadataAfter(
   return new ClusterMetadata(clusterId, response.controllerId, new Map(brokers), topics, topicErrors);
 }
 
+/** Whether several brokers are known, and each of the topics (null: all) has been requested before. */
+export function isRefreshOf(known: ClusterMetadata, topics: readonly string[] | null): boolean {
+  const isKnown = (name: string): boolean => known.topics.has(name) || known.topicErrors.has(name);
+  return known.brokers.size > 1 && (topics ?? []).every(isKnown);
+}
+
+/** Whether a response adds, removes or replaces no topic and no partition. */
+export function hasSameTopics(
+  known: ClusterMetadata,
+  response: Infer<typeof MetadataResponse>,
+  isOfAll: boolean,
+): boolean {
+  const existing = response.topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE);
+  if (isOfAll && existing.length !== known.topics.size) return false;
+  return response.topics.every(({ name, errorCode, topicId, partitions }) => {
+    const before = known.topics.get(name ?? '');
+    if (errorCode !== ErrorCode.NONE) return before === undefined;
+    return before?.topicId === topicId && before.partitions.length === partitions.length;
+  });
+}
+
 type TopicResponse = Infer<typeof MetadataResponse>['topics'][number];
 
 /** `before` is the topic's cached metadata, if any. */

@@ -3,7 +3,10 @@ import { it } from 'node:test';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
+import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
+import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { Metadata } from '../../../support/kafka/pairs.ts';
 
 const PARTITIONS = [0, 1, 2].map((partition) => ({ topic: 'orders', partition }));
 const bootstrapServers = 'broker-2:9092,broker-3:9092';
@@ -65,5 +68,33 @@ scenario(
     );
     await send(cluster);
     assert.equal((await consumer.poll({ timeoutMs: 30_000 })).length, 1);
+  },
+);
+
+scenario(
+  'a consumer does not read a topic again because another broker has an older id for it',
+  async (cluster) => {
+    await send(cluster);
+    await using consumer = reader(cluster, { metadataMaxAgeMs: 1000, fetchMaxWaitMs: 1000 });
+    let staleResponses = 0;
+    let isStale = false;
+    const withOlderIds: RequestInterceptor = (_request, { apiKey }, next) => {
+      if (apiKey !== Metadata.request.key || !isStale) return next();
+      return Promise.resolve(next() as Infer<typeof Metadata.response>).then((response) => {
+        staleResponses++;
+        return {
+          ...response,
+          topics: response.topics.map((topic) => ({ ...topic, topicId: 'Bjv0gMjFRrS1EkfKZmOutg' })),
+        };
+      });
+    };
+    await cluster.startBroker(4, {}, { interceptors: [withOlderIds] });
+    await cluster.createTopic('other', [[4]]);
+    consumer.assign([...PARTITIONS, { topic: 'other', partition: 0 }]);
+    assert.equal((await consumer.poll({ timeoutMs: 5000 })).length, 1);
+    await cluster.sim.advance(2000);
+    isStale = true;
+    assert.deepEqual(await consumer.poll({ timeoutMs: 20_000 }), []);
+    assert.ok(staleResponses > 0);
   },
 );
