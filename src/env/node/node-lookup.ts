@@ -1,7 +1,6 @@
-import dns, { type LookupAddress } from 'node:dns';
+import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import type { LookupFunction, TcpNetConnectOpts } from 'node:net';
-import { promisify } from 'node:util';
 import { groupBy, startingAt } from '../../base/collections.ts';
 import { NameLookups } from '../name-lookups.ts';
 import type { ConnectOptions } from '../net.ts';
@@ -16,10 +15,19 @@ const IPV4_FIRST: Partial<TcpNetConnectOpts> = {
   autoSelectFamilyAttemptTimeout: 5000,
 };
 
-/** All environments share these lookups, because they also share Node's threads. The hints are those of `net.connect`. */
-const peers = new NameLookups<LookupAddress[]>(unfakedTime.timers, (host) =>
-  promisify(dns.lookup)(host, { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }),
-);
+/** All environments share these lookups, because they also share Node's threads. */
+const peers = new NameLookups(unfakedTime.timers, allAddressesOf);
+
+/** Like `net.connect`, uses these hints and `dns.lookup`. A program's replacement for it may return one address. */
+function allAddressesOf(host: string): Promise<LookupAddress[]> {
+  const options: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG };
+  return new Promise((resolve, reject) => {
+    dns.lookup(host, options, (error, found, family) => {
+      if (error) reject(error);
+      else resolve(typeof found === 'string' ? [{ address: found, family }] : found);
+    });
+  });
+}
 
 /** The address that a name binds. Prefers IPv4 as Java does, because clients try IPv4 first. */
 export const bindAddresses: NameLookups<LookupAddress> = new NameLookups(unfakedTime.timers, (host) =>
