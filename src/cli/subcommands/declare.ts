@@ -243,7 +243,13 @@ export function declareRecordCommands(program: Command): void {
       ).conflicts(['file', 'key', 'keyDelimiter', 'tombstone', 'encode']),
     )
     .addOption(implying('import', '--keep-partitions', 'use the exported partitions').conflicts('partition'))
-    .addOption(implying('import', '--keep-timestamps', 'use the exported timestamps'))
+    .addOption(
+      implying(
+        'import',
+        '--keep-timestamps',
+        "use the exported timestamps; records older than the topic's retention.ms may be deleted at once",
+      ),
+    )
     .option('--encode', 'encode JSON with the latest schemas of TOPIC-value and, if it exists, TOPIC-key')
     .addOption(implying('encode', ...REGISTRY_URL))
     .addOption(

@@ -137,8 +137,10 @@ export async function produce(context: Context): Promise<number> {
     return Promise.resolve();
   };
   const sendFile = async (path: string): Promise<void> => {
-    if (flags.import) await eachExported(path, { ...flags, topic, headers: headersOf(flags) }, stopped, send);
-    else {
+    if (flags.import) {
+      const target = { ...flags, topic, headers: headersOf(flags) };
+      await eachExported(path, target, stopped, send, (text) => output.warn(text));
+    } else {
       const value = await wholeFile(path, options.maxRequestBytes ?? MAX_FILE_RECORD_BYTES, signal);
       if (!signal.aborted) await send(recordOf(value), `${path}: `);
     }

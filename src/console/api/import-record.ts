@@ -21,6 +21,19 @@ const VALUE: PartNames = {
   format: 'valueFormat',
 };
 
+const COMMON_FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers'];
+const EXPORTED_COLUMNS = [...COMMON_FIELDS, 'key_encoding', 'value_encoding'];
+const EXPORTED_MEMBERS = [
+  ...COMMON_FIELDS,
+  ...SCHEMA_MEMBERS,
+  ...Object.values(KEY),
+  ...Object.values(VALUE),
+  'exactTimestamp',
+  'timestampType',
+  'keyError',
+  'valueError',
+];
+
 /** `decoded` is JSON that a schema must encode again. */
 export type FileContent = {
   readonly form: 'text' | 'base64' | 'decoded';
@@ -60,6 +73,11 @@ function writtenIn(json: () => string): Written {
     members ??= new Map(Array.from(membersOf(json()), ({ name, text }) => [JSON.parse(name), text]));
     return members.get(wanted) ?? 'null';
   };
+}
+
+/** The names in a JSON record that no export has. */
+export function unknownMembers(json: string): string[] {
+  return Object.keys(parseJson(json) as JsonObject).filter((name) => !EXPORTED_MEMBERS.includes(name));
 }
 
 export function jsonRecord(json: string): ParsedRecord {
@@ -178,6 +196,14 @@ function csvHeaderOf(text: string): { start: number; separator: string } {
   throw new MalformedError(
     'the file is neither JSON records nor CSV with a column named "value": choose a file from Export',
   );
+}
+
+/** The titles in a CSV header that no export has. */
+export function unknownColumns(text: string): string[] {
+  const { start, separator } = csvHeaderOf(text);
+  const [header] = csvRows(text, start, separator);
+  const titles = header?.cells.map((title) => title.trim()) ?? [];
+  return titles.filter((title) => title !== '' && !EXPORTED_COLUMNS.includes(nameOf(title)));
 }
 
 export function* csvRecords(text: string, seek: Seek): Generator<ParsedRecord> {

@@ -35,6 +35,7 @@ describe('the commands for records', () => {
         wrapped: 1,
         payments: 1,
         untimed: 1,
+        readings: 1,
         full: 1,
         stopped: 2,
       },
@@ -72,6 +73,7 @@ describe('the commands for records', () => {
       input: `\ufeff${stdout.replaceAll('\n', '\r\n\r\n')}`,
     });
     assert.equal(imported.code, 0, imported.stderr);
+    assert.doesNotMatch(imported.stderr, /drops/);
     const consumer = cluster.consumer();
     consumer.assign([0, 1, 2].map((partition) => ({ topic: 'copy', partition })));
     consumer.seekToBeginning();
@@ -98,6 +100,14 @@ describe('the commands for records', () => {
     assert.match(rejected.stderr, /line 1: .*larger.*\n.*sent 0 records to partial, 1 failed/);
     assert.deepEqual([decoded.code, rejected.code], [1, 1]);
     await cluster.topic('partial').shouldHave(['a']);
+  });
+
+  it('produce --import warns once about the fields that it drops, and sends the records', async () => {
+    const line = '{"sensor":"boiler","value":"hot","unit":"C"}\n';
+    const { code, stderr } = await run('produce readings --import', file(line + line));
+    assert.equal(code, 0, stderr);
+    assert.equal(stderr.match(/drops .*"sensor", "unit".*without --import/g)?.length, 1, stderr);
+    await cluster.topic('readings').shouldHave(['hot', 'hot']);
   });
 
   it('produce --keep-timestamps gives the current time to records without one, and warns once', async () => {

@@ -165,3 +165,18 @@ test('values and headers that are not strings keep their digits and repeated nam
 test('a second byte order mark is not part of the first CSV column', () => {
   assert.deepEqual(read('\ufeff\ufeff"a,b",value\n1,x'), read('value\nx'));
 });
+
+test('the reader names the fields of the first record that no export has', () => {
+  for (const [file, fields] of [
+    [fileOf(FORMATS.ndjson), []],
+    [fileOf(FORMATS.csv), []],
+    ['{"keyBase64":"/g==","keyError":"too short","value":"1","valueDecoded":1,"exactTimestamp":"1"}', []],
+    ['{"sensor":"boiler","value":71.5,"unit":"C"}\n{"value":1}', ['sensor', 'unit']],
+    ['[{"partitionID":0,"value":{"payload":"a"}}]', ['partitionID']],
+    ['Readings\nSensor;Value;\nboiler;71.5;', ['Sensor']],
+  ] as const) {
+    const reader = new ExportReader();
+    Array.from(reader.read(Buffer.from(file), true));
+    assert.deepEqual(reader.unknownFields, fields, file);
+  }
+});
