@@ -4,6 +4,8 @@
 //
 // The parts are in parts.mjs. The default is all code: `modules` and `bundles`.
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { PARTS } from './parts.mjs';
 import { forgetBuild, isBuilt, recordBuild, sourceState } from './state.mjs';
@@ -25,6 +27,11 @@ for (const part of named.length > 0 ? named : ['modules', 'bundles']) {
   if (isBuilt(part, state)) {
     report(part, 'up to date');
     continue;
+  }
+  if (!existsSync(join(ROOT, 'node_modules/typescript'))) {
+    console.error('The development dependencies that build Streamkeeper are missing. Run in its directory:');
+    console.error('  npm ci --include=dev');
+    process.exit(1);
   }
   forgetBuild(part);
   const startedMs = performance.now();

@@ -48,6 +48,13 @@ describe('the sources, when npm prepares them', () => {
     assert.deepEqual(prepare(), BUILT);
   });
 
+  it('are not built by npm start before npm ci, and the error names that command', () => {
+    const args = [join(workspace.path, 'tools/build/main.mjs'), 'bundles'];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+    assert.equal(status, 1);
+    assert.match(stderr, /^The development dependencies .*\n {2}npm ci --include=dev\n$/);
+  });
+
   it('are type-checked by the next full build, and again until the check passes', () => {
     mockBuildTools();
     prepare();
