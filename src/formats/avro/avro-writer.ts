@@ -12,6 +12,14 @@ import type { LogicalType } from './logical-types.ts';
 
 const REALS_AS_TEXT = ['NaN', 'Infinity', '-Infinity', '-0'];
 
+/** The end of an error about a Date or a string that was given for a logical type, while conversion is off. */
+function conversionHint(type: AvroType, value: unknown, form: Form): string {
+  if (form.isJson || form.isLogical || !['date', 'string'].includes(jsTypeOf(value))) return '';
+  const types: readonly AvroType[] = type.kind === 'union' ? type.branches : [type];
+  const logical = types.find((one) => one.logical !== undefined)?.logical;
+  return logical === undefined ? '' : `: to convert it to a ${logical.name}, set logicalTypes: true`;
+}
+
 /** Encodes one record. Errors name the path of the mismatched value. */
 export class AvroWriter {
   private readonly bytes: ByteWriter;
@@ -42,11 +50,11 @@ export class AvroWriter {
         break;
       case 'int':
         if (typeof value !== 'number' || (value | 0) !== value)
-          throw this.misfit('must be a whole number of 32 bits');
+          throw this.misfit(`must be a whole number of 32 bits${conversionHint(type, value, form)}`);
         bytes.varint(value);
         break;
       case 'long':
-        bytes.varlong(this.long(value, form));
+        bytes.varlong(this.long(type, value, form));
         break;
       case 'float':
       case 'double':
@@ -58,7 +66,7 @@ export class AvroWriter {
         break;
       case 'bytes':
       case 'fixed': {
-        let binary = this.binary(value, form);
+        let binary = this.binary(type, value, form);
         // Java pads or truncates a default, and schemas with decimals often rely on that.
         if (type.kind === 'fixed' && form === DEFAULT) {
           this.budget.spend(type.size >> 8);
@@ -111,12 +119,13 @@ export class AvroWriter {
     this.budget.spend(this.bytes.varintUtf8(value) >> 8);
   }
 
-  private long(value: unknown, form: Form): number | bigint {
+  private long(type: AvroType, value: unknown, form: Form): number | bigint {
     if (typeof value === 'number' && Number.isSafeInteger(value)) return value;
     const isDigits = form.isJson && typeof value === 'string' && /^-?\d{1,19}$/.test(value);
     const wide = isDigits ? BigInt(value) : value;
     if (typeof wide === 'bigint' && BigInt.asIntN(64, wide) === wide) return wide;
-    throw this.misfit(`must be a whole number of 64 bits${!form.isJson ? ', beyond 2^53 as a bigint' : ''}`);
+    const bigintHint = form.isJson ? '' : ', beyond 2^53 as a bigint';
+    throw this.misfit(`must be a whole number of 64 bits${bigintHint}${conversionHint(type, value, form)}`);
   }
 
   private real(kind: 'float' | 'double', value: unknown, form: Form): void {
@@ -126,9 +135,9 @@ export class AvroWriter {
     else this.bytes.float64LE(Number(value));
   }
 
-  private binary(value: unknown, form: Form): Uint8Array {
+  private binary(type: AvroType, value: unknown, form: Form): Uint8Array {
     if (isUint8Array(value)) return value;
-    if (!form.isJson) throw this.misfit('must be a Buffer');
+    if (!form.isJson) throw this.misfit(`must be a Buffer${conversionHint(type, value, form)}`);
     if (typeof value !== 'string' || /[\u0100-\uffff]/.test(value))
       throw this.misfit('must be a string with a character up to \\u00ff for each byte');
     this.budget.spend(value.length >> 8);
@@ -172,7 +181,8 @@ export class AvroWriter {
     if (branch !== undefined) return [branch, value];
     const names = shortened(union.branches.map(({ name }) => name).join(', '));
     const needsName = form.isJson || form.isLogical || branchesIn(form, union).isAmbiguous;
-    throw this.misfit(`must be one of ${names}${needsName ? ', written { "name": value }' : ''}`);
+    const nameHint = needsName ? ', written { "name": value }' : '';
+    throw this.misfit(`must be one of ${names}${nameHint}${conversionHint(union, value, form)}`);
   }
 
   /** Converts the value of a logical type. A number or Buffer of the underlying type passes unchanged. */

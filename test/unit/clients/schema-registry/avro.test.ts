@@ -282,3 +282,17 @@ describe("the registry's Avro format", () => {
     );
   });
 });
+
+test('the error for a value that needs the conversion of a logical type names logicalTypes: true', () => {
+  for (const [type, a] of [
+    [long('timestamp-millis'), new Date(0)],
+    [['null', long('timestamp-micros')], new Date(0)],
+    [DATE, '2025-01-31'],
+    [decimal(), '19.90'],
+  ]) {
+    assert.throws(() => avro(type).encode({ a }), /a must be .*set logicalTypes: true/);
+    assert.doesNotThrow(() => avro(type).encode({ a }, LOGICAL));
+  }
+  assert.throws(() => avro('long').encode({ a: new Date(0) }), /as a bigint$/);
+  assert.throws(() => avro(long('timestamp-millis')).encode({ a: 0.5 }), /as a bigint$/);
+});
