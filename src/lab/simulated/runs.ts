@@ -52,7 +52,11 @@ export class Runs {
   }
 
   readonly restart = (lesson: LessonId | null): Promise<void> =>
-    this.inTurn(() => this.replace({ lesson, seed: SEED, epochMs: this.host.nowMs() }));
+    this.inTurn(() => {
+      // The new run inherits these settings, and a paused lesson would elect no leader.
+      if (lesson !== null) this.run?.playback.set({ isPaused: false });
+      return this.replace({ lesson, seed: SEED, epochMs: this.host.nowMs() });
+    });
 
   /** Starts a paused run as the recording's was started. The page's calls wait until `play` has ended. */
   restartAs<T>({ start, tabs, showsHeartbeats }: Recording, play: (run: Run) => Promise<T>): Promise<T> {

@@ -114,6 +114,12 @@ describe("the time of the lab's file", () => {
     assert.equal(await elapsedMs(() => lab.tick(200)), 0);
   });
 
+  it('runs at the chosen speed when a lesson starts, even if it was paused', async () => {
+    lab.simulation.set({ isPaused: true, speed: 10 });
+    await lab.call('lab.startLesson', { lesson: 'election' });
+    assert.equal(await elapsedMs(() => lab.tick(200)), 2000);
+  });
+
   it('ends a step that finds no message', async () => {
     assert.equal(await elapsedMs(async () => assert.equal(await lab.simulation.step(), false)), MAX_STEP_MS);
   });
