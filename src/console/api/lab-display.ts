@@ -1,6 +1,6 @@
 /** What the lab's page computes from a picture. */
 import type { SampleProducer } from './lab.ts';
-import type { LabGroup, LabPicture, LabWait, LabZnode } from './lab-picture.ts';
+import type { LabGroup, LabPartition, LabPicture, LabWait, LabZnode } from './lab-picture.ts';
 import type { Candidate } from './lessons.ts';
 
 /** The part of a picture that concerns one topic. */
@@ -62,6 +62,24 @@ export function waitsOfProducer(
 /** The waits of a partition that apply to all of its clients. */
 export function withoutOldLeaders(waits: readonly LabWait[]): LabWait[] {
   return waits.filter(({ cause }) => cause !== 'oldLeader');
+}
+
+/** Replaces the waits that a partition already shows by the name of the first such partition. */
+export function referToPartitions(
+  waits: readonly LabWait[],
+  partitions: readonly Pick<LabPartition, 'topic' | 'partition' | 'waits'>[],
+): { remaining: LabWait[]; partitionNames: string[] } {
+  const keyOf = (wait: LabWait): string => JSON.stringify(wait);
+  const all = new Map(waits.map((wait) => [keyOf(wait), wait]));
+  const remaining = new Map(all);
+  const partitionNames: string[] = [];
+  for (const each of partitions) {
+    const shown = withoutOldLeaders(each.waits).map(keyOf);
+    if (!shown.every((key) => all.has(key)) || !shown.some((key) => remaining.has(key))) continue;
+    partitionNames.push(`${each.topic}-${each.partition}`);
+    for (const key of shown) remaining.delete(key);
+  }
+  return { remaining: [...remaining.values()], partitionNames };
 }
 
 /**

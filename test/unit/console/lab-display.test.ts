@@ -3,12 +3,13 @@ import { describe, it } from 'node:test';
 import {
   fitted,
   lagOf,
+  referToPartitions,
   voteText,
   waitsOfProducer,
   withOnly,
   znodeTree,
 } from '../../../src/console/api/lab-display.ts';
-import type { LabGroup, LabPicture } from '../../../src/console/api/lab-picture.ts';
+import type { LabGroup, LabPicture, LabWait } from '../../../src/console/api/lab-picture.ts';
 
 const group: LabGroup = {
   id: 'g',
@@ -76,5 +77,33 @@ describe("the lab's picture", () => {
   it('gives numbered keys different labels', () => {
     const labels = ['key1', 'key2', 'user-12', '用户1', 'A1', 'hana', '12345'].map((key) => fitted(key, 3));
     assert.deepEqual(labels, ['ke1', 'ke2', 'u12', '用1', 'A1', 'han', '123']);
+  });
+});
+
+describe('the waits of a producer or a group', () => {
+  const leader: LabWait = { cause: 'leaderSession', broker: 1 };
+  const followers: LabWait = { cause: 'followers', brokers: [1] };
+  const controller: LabWait = { cause: 'noController' };
+  const oldLeader: LabWait = { cause: 'oldLeader', broker: 2 };
+  const partitions = [[], [leader, oldLeader], [followers, controller], [followers, controller]].map(
+    (waits, partition) => ({ topic: 'a', partition, waits }),
+  );
+
+  it('refer to the first partition that shows each cause', () => {
+    assert.deepEqual(
+      referToPartitions(
+        partitions.flatMap(({ waits }) => waits),
+        partitions,
+      ),
+      {
+        remaining: [oldLeader],
+        partitionNames: ['a-1', 'a-2'],
+      },
+    );
+  });
+
+  it('do not refer to a partition that also has another cause', () => {
+    const waits: LabWait[] = [{ cause: 'coordinator' }, { cause: 'noLeader', isr: [1] }, controller];
+    assert.deepEqual(referToPartitions(waits, partitions), { remaining: waits, partitionNames: [] });
   });
 });

@@ -1,4 +1,5 @@
-import type { LabWait } from '../../../../api/lab-picture.ts';
+import { referToPartitions } from '../../../../api/lab-display.ts';
+import type { LabPartition, LabWait } from '../../../../api/lab-picture.ts';
 import { texts } from '../../../common/language.ts';
 import { Text } from '../../../ui/text.tsx';
 
@@ -75,14 +76,28 @@ const sentences = texts<{ [Of in Cause]: [Sentence<Of>, Sentence<Of>] }>({
   ],
 });
 
+const t = texts({
+  seePartitions: [
+    (names: readonly string[]) => `See ${names.join(' and ')} for the cause of the wait.`,
+    (names: readonly string[]) => `等待的原因见 ${names.join('、')}。`,
+  ],
+});
+
+interface Props {
+  readonly waits: readonly LabWait[];
+  /** The partitions in the picture, whose sentences are not repeated. */
+  readonly partitions?: readonly LabPartition[];
+}
+
 /** Says why the enclosing part of the picture waits. */
-export function Waits({ waits }: { waits: readonly LabWait[] }) {
+export function Waits({ waits, partitions = [] }: Props) {
   if (waits.length === 0) return null;
-  // The partitions of a producer often wait for the same reason.
-  const distinct = new Set(waits.map((wait) => (sentences[wait.cause] as Sentence<Cause>)(wait)));
+  const { remaining, partitionNames } = referToPartitions(waits, partitions);
+  const shown = remaining.map((wait) => (sentences[wait.cause] as Sentence<Cause>)(wait));
+  if (partitionNames.length > 0) shown.push(t.seePartitions(partitionNames));
   return (
     <p class="warn lab-wait">
-      <Text>{[...distinct].join(' ')}</Text>
+      <Text>{shown.join(' ')}</Text>
     </p>
   );
 }

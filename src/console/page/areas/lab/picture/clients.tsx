@@ -13,7 +13,7 @@ import { RecordBox } from './records.tsx';
 const SPEEDS = [0, 1, 2, 5, 10, 20, 50];
 
 export function Producers({ picture }: { picture: LabPicture }) {
-  const { producers, terminalProducers, subject } = picture;
+  const { producers, terminalProducers, subject, partitions } = picture;
   const typed = terminalProducers.filter(({ topic }) => subject.topics.includes(topic));
   return (
     <section class="lab-producers">
@@ -31,7 +31,7 @@ export function Producers({ picture }: { picture: LabPicture }) {
           {pending > (perSecond ? 1 : 0) && <span class="badge warn">{t.pending(count(pending))}</span>}
           {failed > 0 && <span class="badge bad">{t.failed(count(failed))}</span>}
           {(pending > (perSecond ? 1 : 0) || failure !== null) && (
-            <Waits waits={waitsOfProducer({ topic, acks }, picture)} />
+            <Waits waits={waitsOfProducer({ topic, acks }, picture)} partitions={partitions} />
           )}
           <LastError failure={failure} />
         </div>
@@ -40,7 +40,10 @@ export function Producers({ picture }: { picture: LabPicture }) {
         <div key={name} class="server" data-client={name}>
           <strong data-anchor={clientAnchor(name)}>{name}</strong>
           <small>console-producer</small>
-          <Waits waits={withoutOldLeaders(waitsOfProducer({ topic, acks }, picture))} />
+          <Waits
+            waits={withoutOldLeaders(waitsOfProducer({ topic, acks }, picture))}
+            partitions={partitions}
+          />
         </div>
       ))}
     </section>

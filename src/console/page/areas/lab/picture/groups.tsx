@@ -129,7 +129,7 @@ function Group({ group, picture }: { group: LabGroup; picture: LabPicture }) {
           );
         })}
       </ul>
-      <Waits waits={group.waits} />
+      <Waits waits={group.waits} partitions={picture.partitions} />
     </div>
   );
 }
