@@ -12,7 +12,10 @@ export const USUAL_PORTS = { zookeeper: 2181, broker: 9092 } as const;
 const portOf = ({ address }: Server): number => Number(address.split(':').at(-1));
 export const usualPortOf = ({ role, id }: Server): number => USUAL_PORTS[role] + id - 1;
 
-/** In the terminal, each server has every host name, and also the port that tutorials use, whichever port it listens on. */
+/** The last digit of `kafka2`, `hadoop102` or `zk-2.example`. It does not match an IP address. */
+const ID_IN_HOST = /^[a-z][\w-]*(\d)(?:\.|$)/i;
+
+/** In the terminal, a server also has the host names and the port that tutorials use, whichever port it listens on. */
 export class Addresses {
   readonly servers: readonly Server[];
 
@@ -20,10 +23,14 @@ export class Addresses {
     this.servers = servers;
   }
 
-  find(port: number): Server | undefined {
+  /** The port selects the server, except that on 9092 and 2181 a host name that ends in a server's id does. */
+  find(host: string, port: number): Server | undefined {
     const { servers } = this;
+    const id = Number(ID_IN_HOST.exec(host)?.[1]);
     return (
-      servers.find((each) => portOf(each) === port) ?? servers.find((each) => usualPortOf(each) === port)
+      servers.find((each) => each.id === id && USUAL_PORTS[each.role] === port) ??
+      servers.find((each) => portOf(each) === port) ??
+      servers.find((each) => usualPortOf(each) === port)
     );
   }
 
@@ -40,7 +47,7 @@ export class Addresses {
       hostname: () => 'localhost',
       resolve: async () => [LOOPBACK],
       connect: async (options) => {
-        const server = this.find(options.port);
+        const server = this.find(options.host, options.port);
         if (server === undefined) {
           explain({ code: 'unknownAddress', subject: addressOf(options) });
           throw notInLab('ECONNREFUSED', addressOf(options));

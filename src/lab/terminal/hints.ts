@@ -137,8 +137,9 @@ function addressHint(
   const subject = argument.value;
   const servers = subject.split(',').flatMap((address) => {
     // A listener's name may precede the address, and a chroot may follow it.
-    const [, port = USUAL_PORTS[role]] = /^(?:\w+:\/\/)?[^/]*?(?::(\d+))?(?:\/|$)/.exec(address.trim()) ?? [];
-    const server = addresses.find(Number(port));
+    const [, host = '', port = USUAL_PORTS[role]] =
+      /^(?:\w+:\/\/)?([^/]*?)(?::(\d+))?(?:\/|$)/.exec(address.trim()) ?? [];
+    const server = addresses.find(host, Number(port));
     return server?.role === role ? [server] : [];
   });
   if (servers.some(({ state }) => state !== 'down')) return undefined;

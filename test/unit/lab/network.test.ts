@@ -37,6 +37,28 @@ test("a command's connection to any host goes to the lab's server on that port, 
   }
 });
 
+test("on ports 9092 and 2181, a host name that ends in a server's id means that server", async () => {
+  const { net, calls } = fakeNet();
+  const restricted = new Addresses([
+    { role: 'zookeeper', id: 1, address: '127.0.0.1:4001', state: 'running' },
+    { role: 'zookeeper', id: 2, address: '127.0.0.1:4002', state: 'running' },
+    { role: 'broker', id: 1, address: '127.0.0.1:9092', state: 'running' },
+    { role: 'broker', id: 2, address: '127.0.0.1:9093', state: 'running' },
+  ]).restrict(net, () => undefined);
+  for (const [host, port, reached] of [
+    ['cluster2', 9092, 9093],
+    ['hadoop102', 2181, 4002],
+    ['zk-2.example', 2181, 4002],
+    ['hadoop104', 9092, 9092],
+    ['cluster1', 9093, 9093],
+    ['192.0.2.2', 9092, 9092],
+    ['fd02::2', 9092, 9092],
+  ] as const) {
+    await restricted.connect({ host, port });
+    assert.equal(calls.pop(), `127.0.0.1:${reached}`, host);
+  }
+});
+
 test('the lab on real ports listens on loopback, and connects only to its open listeners', async () => {
   const { net, calls } = fakeNet();
   const own = withOwnPortsOnly(net);

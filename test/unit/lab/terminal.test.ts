@@ -69,6 +69,8 @@ test('an address gets a hint unless it includes a running server of the right ki
     ['x --bootstrap-server=localhost:2181', 'unknownAddress', 'x --bootstrap-server=localhost:9093'],
     ['zookeeper-shell zk:2281 ls /', 'unknownAddress', 'zookeeper-shell localhost:2181 ls /'],
     ['x --broker-list localhost:9092', 'serverDown', 'x --broker-list localhost:9093'],
+    ['x --broker-list kafka1:9092', 'serverDown', 'x --broker-list localhost:9093'],
+    ['x --broker-list kafka1:9092,PLAINTEXT://kafka2:9092'],
     ['x --partitions 101', 'tooManyPartitions'],
     ['x --partitions= 101', 'tooManyPartitions'],
     ['x --topic --partitions 1 --partitions 101', 'tooManyPartitions'],

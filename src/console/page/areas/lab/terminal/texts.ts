@@ -60,9 +60,9 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
   ],
   anyHost: [
     (host: string) =>
-      `In the lab, ${host} and any other host name mean the lab's own server on that port. Nothing connects to the outside.`,
+      `In the lab, ${host} and any other host name mean the lab's own servers. On ports 9092 and 2181, a name that ends in a server's id means that server. Otherwise the port selects it. Nothing connects to the outside.`,
     (host: string) =>
-      `在实验室中，${host} 及其他任何主机名都指实验室自己在该端口上的服务器，不会连接到外部。`,
+      `在实验室中，${host} 及其他任何主机名都指实验室自己的服务器。在 9092 和 2181 端口上，以服务器编号结尾的主机名指该服务器，其他情况由端口决定。不会连接到外部。`,
   ],
   allServers: [
     () =>
