@@ -18,9 +18,14 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.test.context.ActiveProfiles;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 import streamkeeper.testkit.ClusterSecurity;
@@ -61,6 +66,31 @@ class ApplicationSettingsTest {
   @SpringBootTest(classes = Application.class, properties = "spring.main.banner-mode=off")
   @ActiveProfiles("untrusting")
   static class WithProfile extends Connected {}
+
+  static class OtherClusterClients {
+    private static final Map<String, Object> CONFIG = Map.of("bootstrap.servers", "other");
+
+    @Bean
+    DefaultKafkaProducerFactory<String, String> sharedFactory() { return new DefaultKafkaProducerFactory<>(CONFIG); }
+
+    @Bean
+    KafkaTemplate<String, String> sharingTemplate(DefaultKafkaProducerFactory<String, String> factory) {
+      return new KafkaTemplate<>(factory);
+    }
+
+    @Bean
+    KafkaTemplate<String, String> inlineTemplate() { return new KafkaTemplate<>(new DefaultKafkaProducerFactory<>(CONFIG)); }
+
+    @Bean
+    ConcurrentKafkaListenerContainerFactory<String, String> inlineListeners() {
+      var listeners = new ConcurrentKafkaListenerContainerFactory<String, String>();
+      listeners.setConsumerFactory(new DefaultKafkaConsumerFactory<String, String>(CONFIG));
+      return listeners;
+    }
+  }
+
+  @SpringJUnitConfig(OtherClusterClients.class)
+  static class WithOtherCluster extends Connected {}
 
   @AfterAll
   static void stop() { CLUSTER.close(); }
@@ -141,6 +171,15 @@ class ApplicationSettingsTest {
     try (var context = load(Secured.class, Map.of("spring.kafka.ssl.bundle", "own",
         "spring.ssl.bundle.pem.own.truststore.certificate", authority.toUri().toString()), Map.of())) {
       assertTrue(context.producer().containsKey("ssl.engine.factory.class"));
+    }
+  }
+
+  @Test
+  void eachFactoryWithAnotherAddressIsReportedOnceEvenIfItIsNotABean() {
+    try (var context = LoadedContext.of(WithOtherCluster.class)) {
+      var reported = context.output().lines().filter(line -> line.startsWith("WARN"))
+          .map(line -> line.replaceFirst("WARN The bean (.*) connects to other,.*", "$1")).sorted().toList();
+      assertEquals(List.of("inlineListeners", "inlineTemplate", "sharedFactory"), reported);
     }
   }
 
