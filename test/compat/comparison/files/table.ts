@@ -34,9 +34,9 @@ export const filesTable = defineTable<FilesCell, Observed>({
     longestWaitMs: slowerByMoreThan(1000),
   },
   observe,
-  tradeOff({ removed, broker, replicas }, measure, { ours, side }) {
+  tradeOff({ removed, broker, replicas }, measure, { ours, theirs, side }) {
     const staysIncomplete = measure === 'missingOnVictim' && LOSSES_OF_OLDER_SEGMENTS.includes(removed);
-    if (side === 'release 7' && staysIncomplete && replicas === 'three' && ours.unreadable === 0)
+    if (side === 'release 7' && staysIncomplete && replicas !== 'one' && ours.unreadable <= theirs.unreadable)
       return 'release 7 fetches a replica that lacks older segments again, which can fill the disk';
     const isActiveFile = removed === 'the active segment' || removed === "the partition's folder";
     const losesAllCopies = replicas !== 'three';
