@@ -21,13 +21,13 @@ export class NameLookups<Result> {
     this.lookUp = lookUp;
   }
 
-  find(name: string): Promise<Result> {
+  find(name: string, maxWaitMs: number = MAX_WAIT_MS): Promise<Result> {
     const lookup = this.pending.get(name) ?? this.refresh(name).finally(() => this.pending.delete(name));
     this.pending.set(name, lookup);
     const last = this.results.get(name);
     if (last === undefined) return lookup;
     return new Promise((resolve, reject) => {
-      const timer = this.timers.after(MAX_WAIT_MS, () => resolve(last));
+      const timer = this.timers.after(maxWaitMs, () => resolve(last));
       lookup.finally(() => timer.cancel()).then(resolve, reject);
     });
   }

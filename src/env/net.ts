@@ -101,6 +101,8 @@ export interface ConnectOptions {
   localHost?: string;
   /** Starts at a random address of the name, because each address is a server of its own. */
   isAnyAddress?: boolean;
+  /** How long a lookup may take before the name's last addresses are used. Default 250. */
+  lookupWaitMs?: number;
 }
 
 /** The connection timeout ended before the host's name was resolved. */

@@ -35,11 +35,12 @@ export const bindAddresses: NameLookups<LookupAddress> = new NameLookups(unfaked
 );
 
 /** The options of `net.connect` that find the addresses of a host. */
-export function lookupOptions({ host, localHost, isAnyAddress }: ConnectOptions): Partial<TcpNetConnectOpts> {
+export function lookupOptions(options: ConnectOptions): Partial<TcpNetConnectOpts> {
+  const { host, localHost, isAnyAddress, lookupWaitMs } = options;
   // With a local address, Node tries only the first address of the host.
   if (host.toLowerCase() === 'localhost') return localHost === undefined ? IPV4_FIRST : {};
   const find: LookupFunction = (_, { all }, done) => {
-    peers.find(host).then(
+    peers.find(host, lookupWaitMs).then(
       (found) => {
         const addresses = isAnyAddress ? fromRandomAddress(found) : found;
         if (all) done(null, addresses);

@@ -62,7 +62,9 @@ export class SimNet implements Net {
     this.needDescriptor();
     return new Promise((resolve, reject) => {
       const attempt = new ConnectAttempt(this.network, this.process, options, { resolve, reject });
-      attempt.begin(this.needsLookup(options.host) ? this.names.find(options.host) : undefined);
+      attempt.begin(
+        this.needsLookup(options.host) ? this.names.find(options.host, options.lookupWaitMs) : undefined,
+      );
     });
   }
 

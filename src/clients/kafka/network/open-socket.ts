@@ -18,9 +18,11 @@ export async function openSocket(
 ): Promise<Connection> {
   const { host, port, timeoutMs } = to;
   const address = { host, port };
+  // An old address is the last resort: another broker may have it by now, and no handshake would reveal that.
+  const options = { lookupWaitMs: 0.75 * timeoutMs, ...to };
   let connection: Connection;
   try {
-    connection = await env.net.connect(to);
+    connection = await env.net.connect(options);
   } catch (cause) {
     if (cause instanceof LookupTimeoutError)
       throw new NetworkError('unreachable', cause.message, { cause, address });
@@ -33,7 +35,7 @@ export async function openSocket(
   if (signal?.aborted === true) giveUp();
   try {
     const reconnect = async (): Promise<Connection> => {
-      connection = await env.net.connect(to);
+      connection = await env.net.connect(options);
       if (signal?.aborted === true) giveUp();
       return connection;
     };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../../src/clients/kafka/consumer/consumer.ts';
+import { openSocket } from '../../../../src/clients/kafka/network/open-socket.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
@@ -40,15 +41,33 @@ async function send({ sim }: ClusterSimulation): Promise<void> {
   await producer.send({ topic: 'orders', partition: 0, value: 'order' });
 }
 
-scenario('the clients of one process start within 15 s if each lookup takes 5 s', async (cluster) => {
+scenario('the clients of one process start within 25 s if each lookup takes 5 s', async (cluster) => {
   cluster.sim.network.dns = { delayMs: 5000 };
   const polls = [1, 2, 3].map(async () => {
     await using consumer = reader(cluster);
-    return (await consumer.poll({ timeoutMs: 15_000 })).length;
+    return (await consumer.poll({ timeoutMs: 25_000 })).length;
   });
   await send(cluster);
   assert.deepEqual(await Promise.all(polls), [1, 1, 1]);
 });
+
+scenario(
+  "a client uses a broker's last address only if the lookup takes most of its connect timeout",
+  async ({ sim }) => {
+    const secondsToConnect = async (delayMs: number) => {
+      sim.network.dns = { delayMs };
+      const startMs = sim.nowMs;
+      (
+        await openSocket(sim.host('app').env, { host: 'broker-1', port: 9092, timeoutMs: 8000 }, undefined)
+      ).destroy();
+      return Math.round((sim.nowMs - startMs) / 1000);
+    };
+    assert.deepEqual(
+      [await secondsToConnect(1), await secondsToConnect(5000), await secondsToConnect(20_000)],
+      [0, 5, 6],
+    );
+  },
+);
 
 scenario('a connect timeout that ends during the lookup says so', async ({ sim }) => {
   sim.network.dns = { delayMs: 60_000 };
