@@ -36,3 +36,9 @@ export function* connectCandidates(options: CandidateOptions): Generator<Connect
   for (const address of startingAt(bootstrap, random.below(bootstrap.length)))
     yield way(true, () => pool.toBootstrap(address));
 }
+
+/** Whether more than one connected broker has the lowest load. */
+export function hasEqualCandidates(pool: BrokerPool, nodes: Iterable<BrokerNode>): boolean {
+  const [lowest, next] = [...nodes].flatMap((node) => pool.loadOf(node) ?? []).sort((a, b) => a - b);
+  return next !== undefined && next === lowest;
+}

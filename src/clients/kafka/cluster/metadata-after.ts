@@ -32,10 +32,10 @@ export function metadataAfter(
   return new ClusterMetadata(clusterId, response.controllerId, new Map(brokers), topics, topicErrors);
 }
 
-/** Whether several brokers are known, and each of the topics (null: all) has been requested before. */
+/** Whether each of the topics (null: all) has been requested before. */
 export function isRefreshOf(known: ClusterMetadata, topics: readonly string[] | null): boolean {
   const isKnown = (name: string): boolean => known.topics.has(name) || known.topicErrors.has(name);
-  return known.brokers.size > 1 && (topics ?? []).every(isKnown);
+  return (topics ?? []).every(isKnown);
 }
 
 /** Whether a response adds, removes or replaces no topic and no partition. */
