@@ -1,5 +1,7 @@
 import { errorCodeText } from '../../base/error-message.ts';
+import { completesWithin } from '../../base/within.ts';
 import type { Env } from '../../env/env.ts';
+import { LookupTimeoutError } from '../../env/net.ts';
 import type { Finding } from './finding.ts';
 
 export interface Address {
@@ -8,6 +10,8 @@ export interface Address {
 }
 
 const CONNECT_LIMIT_MS = 5000;
+/** A resolver asks its second name server after 5 s. */
+const LOOKUP_LIMIT_MS = 8000;
 
 /** The reason why an address is unreachable, and the remedy. */
 export interface Unreachable {
@@ -17,9 +21,15 @@ export interface Unreachable {
 
 /** Resolves and connects to an address. Returns undefined on success. */
 export async function reach(env: Env, { host, port }: Address): Promise<Unreachable | undefined> {
+  const slowLookup = {
+    reason: `the DNS lookup of ${host} timed out`,
+    remedy: "check this machine's name servers",
+  };
   let found: readonly string[];
   try {
-    found = await env.net.resolve(host);
+    const lookup = env.net.resolve(host);
+    if (!(await completesWithin(env.timers, LOOKUP_LIMIT_MS, lookup))) return slowLookup;
+    found = await lookup;
   } catch (error) {
     return {
       reason: `cannot resolve ${host} (${errorCodeText(error)})`,
@@ -31,6 +41,7 @@ export async function reach(env: Env, { host, port }: Address): Promise<Unreacha
     connection.destroy();
     return undefined;
   } catch (error) {
+    if (error instanceof LookupTimeoutError) return slowLookup;
     const addresses = found.join(', ');
     return {
       reason: `cannot connect (${addresses}): ${errorCodeText(error)}`,

@@ -2,7 +2,7 @@ import { isLoopback } from '../../base/address.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import { type ClusterOptions, clusterSettings } from '../../clients/kafka/cluster/cluster-options.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { apiVersionsRequestBody } from '../../clients/kafka/network/api-versions.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
@@ -10,22 +10,37 @@ import type { Env } from '../../env/env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../wire/kafka/messages/18-api-versions.ts';
 import { type Address, reach } from './addresses.ts';
-import { type Finding, shortList } from './finding.ts';
+import { type Finding, isProblem, shortList } from './finding.ts';
 
 const addressOf = ({ host, port }: BrokerNode) => `${host}:${port}`;
+
+const NO_RESPONSE_REMEDY =
+  "check the broker's log: it may be at a connection limit (max.connections, max.connections.per.ip), paused, or waiting for its disk";
+
+export function noResponseFinding(error: KafkaError, isListening: boolean): Finding {
+  return {
+    check: 'brokers',
+    verdict: 'problem',
+    message: `no broker responds: ${error.message}`,
+    remedy: isListening
+      ? `correct --bootstrap-server, or ${NO_RESPONSE_REMEDY}`
+      : 'start the brokers, or correct --bootstrap-server',
+  };
+}
 
 /** Checks that each advertised listener is reachable from here and leads to the right broker. */
 export async function checkBrokers(
   env: Env,
   options: ClusterOptions,
-  bootstrap: readonly Address[],
   metadata: ClusterMetadata,
-): Promise<Finding[]> {
+): Promise<{ findings: Finding[]; responding: number[] }> {
+  const { bootstrap } = clusterSettings(options);
   const brokers = [...metadata.brokers.values()];
   const findings = await Promise.all(
     brokers.map((broker) => checkBroker(env, options, bootstrap, broker, metadata.clusterId)),
   );
-  return [...findings.flat(), ...duplicateAddresses(brokers)];
+  const responding = brokers.filter((_, index) => !findings[index]?.some(isProblem)).map(({ id }) => id);
+  return { findings: [...findings.flat(), ...duplicateAddresses(brokers)], responding };
 }
 
 async function checkBroker(
@@ -71,6 +86,8 @@ async function checkIdentity(
     if (there.clusterId !== clusterId) {
       return problem(`${address} belongs to cluster ${there.clusterId}, not to ${clusterId}`, check);
     }
+    // A broker that does not list itself yet is reported by the comparison of metadata.
+    if (there.brokers.length === 0) return undefined;
     // Only the broker itself can describe its config. Any other broker rejects the id.
     const name = String(broker.id);
     await admin.describeConfigs([{ type: 'BROKER', name, keys: ['broker.id'] }]);
@@ -85,7 +102,10 @@ async function checkIdentity(
       const message = `broker ${broker.id}: ${address} responds, but this user is not authorized to verify its broker ID`;
       return { check: 'brokers', verdict: 'unknown', message };
     }
-    return problem(`${address} accepts connections but does not respond: ${error.message}`, check);
+    return problem(
+      `${address} accepts connections but does not respond: ${error.message}`,
+      `${NO_RESPONSE_REMEDY}. Otherwise ${check}`,
+    );
   }
 }
 
@@ -119,17 +139,41 @@ export function checkController(metadata: ClusterMetadata): Finding {
   };
 }
 
+/** Like {@link checkController}, and sends it a request, because brokers keep naming a controller that has resigned. */
+export async function probeController(
+  env: Env,
+  options: ClusterOptions,
+  metadata: ClusterMetadata,
+): Promise<Finding> {
+  await using admin = new Admin(env, options);
+  try {
+    await admin.listPartitionReassignments();
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    // Other errors, such as a denial by ACLs, say nothing about the controller's state.
+    if (error.retriable)
+      return {
+        check: 'controller',
+        verdict: 'problem',
+        message: `broker ${metadata.controllerId} is listed as the controller, but does not respond as one: ${error.message}`,
+        remedy:
+          'it may have lost ZooKeeper (with KRaft, the controllers): check its log, and the quorum with --zookeeper',
+      };
+  }
+  return checkController(metadata);
+}
+
 /** Checks that all brokers support the same API versions, which should differ only during an upgrade. */
 export async function checkVersions(
   env: Env,
   options: ClusterOptions,
-  metadata: ClusterMetadata,
+  brokerIds: readonly number[],
 ): Promise<Finding[]> {
   const cluster = new Cluster(env, options);
   try {
     await cluster.retry(() => cluster.refresh());
     const served = new Map<number, Map<number, string>>();
-    for (const id of metadata.brokers.keys()) {
+    for (const id of brokerIds) {
       const versions = await versionsOf(cluster, id);
       if (versions !== undefined) served.set(id, versions);
     }

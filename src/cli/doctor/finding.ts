@@ -26,6 +26,10 @@ export interface Finding {
 
 export const VERDICTS: readonly Verdict[] = ['ok', 'unknown', 'warning', 'problem'];
 
+export function isProblem({ verdict }: Finding): boolean {
+  return verdict === 'problem';
+}
+
 /** Joins up to `limit` items and counts the rest. */
 export function shortList(items: readonly string[], limit = 8): string {
   const shown = items.slice(0, limit).join(', ');

@@ -18,12 +18,12 @@ const INTERNAL_TOPICS = [
 ];
 
 /**
- * Reports internal topics that do not exist yet and whose replication factor exceeds the number of brokers.
+ * Reports internal topics that lack a leader, or that cannot be created on so few brokers. `source` is the broker to ask.
  */
-export async function checkInternalTopics(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
+export async function checkInternalTopics(admin: Admin, source: number, brokers: number): Promise<Finding[]> {
   const resource = {
     type: 'BROKER',
-    name: String(brokerIds[0]),
+    name: String(source),
     keys: INTERNAL_TOPICS.map(({ key }) => key),
   } as const;
   const [described] = (await admin.describeConfigs([resource]).settled()).values();
@@ -31,16 +31,22 @@ export async function checkInternalTopics(admin: Admin, brokerIds: readonly numb
   if (described === undefined || described instanceof KafkaError) return [];
   const topics = await admin.listTopics({ includeInternal: true });
   return INTERNAL_TOPICS.flatMap(({ topic, key, users }): Finding[] => {
+    if (topics.get(topic)?.partitions.some(({ leader }) => leader < 0)) {
+      const message = `some ${users} have no coordinator, because ${topic} has offline partitions`;
+      return [{ check: 'partitions', verdict: 'problem', message }];
+    }
     const entry = described.entries.find(({ name }) => name === key);
     // By default, the share group state topic uses the replication factor of the offsets topic.
     if (entry === undefined || (entry.isDefault && topic === shareGroupStateTopic)) return [];
-    if (topics.has(topic) || Number(entry.value) <= brokerIds.length) return [];
+    if (topics.has(topic) || Number(entry.value) <= brokers) return [];
+    // Many small clusters never use transactions, and leave their settings at the defaults.
+    const isNeeded = topic === groupMetadataTopic || !entry.isDefault;
     return [
       {
         check: 'partitions',
-        verdict: 'warning',
+        verdict: isNeeded ? 'problem' : 'warning',
         message: `${users} cannot be used: ${topic} needs ${entry.value} replicas, more than there are brokers`,
-        remedy: `start more brokers, or set ${key}=${brokerIds.length}`,
+        remedy: `start more brokers, or set ${key}=${brokers}`,
       },
     ];
   });

@@ -3,17 +3,22 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { findLowSpace } from '../../clients/kafka/admin/low-space.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Finding } from './finding.ts';
+import { minIsrOfTopics } from './partitions.ts';
 
-/** Reports offline log directories. One that held no replica is invisible to the partition check. */
+/** Reports offline log directories. One that held no replica is only a warning. */
 export async function checkLogDirectories(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const described = await admin.describeLogDirs(brokerIds, { partitions: [] }).settled();
+  const topics = [...(await admin.listTopics({ includeInternal: true })).values()];
+  const affected = new Set(
+    topics.flatMap(({ partitions }) => partitions.flatMap((one) => one.offlineReplicas)),
+  );
   return [...described].flatMap(([id, directories]) =>
     // A broker that does not respond, or that denies this user, is reported by another check.
     (directories instanceof KafkaError ? [] : directories)
       .filter(({ error }) => error !== undefined)
       .map(({ path }) => ({
         check: 'brokers',
-        verdict: 'warning',
+        verdict: affected.has(id) ? 'problem' : 'warning',
         message: `broker ${id}: log directory ${path} is offline`,
         remedy:
           "the broker's log has the cause, such as a full or failed disk or deleted files: remove it, and restart the broker",
@@ -33,13 +38,18 @@ async function findFullBrokers(admin: Admin, brokerIds: readonly number[]): Prom
   return brokerIds.filter((_, index) => areFull[index]);
 }
 
-/** The full brokers whose producers have no in-sync replica with room to move to. */
+/** The full brokers whose producers have no in-sync replica with room to move to, or too few in-sync replicas. */
 async function findRefusingBrokers(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
   const full = await findFullBrokers(admin, brokerIds);
   if (full.length === 0 || full.length === brokerIds.length) return full;
-  return [...(await admin.listTopics()).values()]
-    .flatMap(({ partitions }) => partitions)
-    .flatMap(({ isr }) => (isr.every((id) => full.includes(id)) ? isr : []));
+  const topics = [...(await admin.listTopics()).values()];
+  const minIsr = await minIsrOfTopics(admin, topics);
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap(({ isr, replicas }) => {
+      if (isr.length < (minIsr.get(name) ?? 1)) return replicas.filter((id) => full.includes(id));
+      return isr.every((id) => full.includes(id)) ? isr : [];
+    }),
+  );
 }
 
 /** Low space is a problem only where it stops producers. A cluster with one full disk may work. */

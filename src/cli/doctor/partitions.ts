@@ -52,8 +52,9 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
   return [
     ...missingBrokers(topics, brokerIds),
     ...idleBrokers(topics, brokerIds),
-    ...findings,
     ...waitingFindings(await findWaitingPartitions(admin, topics)),
+    ...laggingFollowers(topics, minIsr, brokerIds),
+    ...findings,
     ...fragileTopics(topics, minIsr, brokerIds.length),
   ];
 }
@@ -85,7 +86,33 @@ export function missingBrokers(
   }));
 }
 
-async function minIsrOfTopics(
+/** Reports the running followers that leave partitions below `min.insync.replicas`. */
+function laggingFollowers(
+  topics: readonly TopicDescription[],
+  minIsr: ReadonlyMap<string, number>,
+  brokerIds: readonly number[],
+): Finding[] {
+  const remedies = new Map<string, string>();
+  for (const { name, partitions } of topics) {
+    const needed = minIsr.get(name) ?? 1;
+    for (const { leader, replicas, isr } of partitions) {
+      if (leader < 0 || isr.length >= needed) continue;
+      for (const id of replicas.filter((replica) => brokerIds.includes(replica) && !isr.includes(replica)))
+        remedies.set(
+          `broker ${id} is running, but is not in sync with the leader on broker ${leader}`,
+          `check the log and disk of broker ${id}, its connection to broker ${leader}, and replication throttles`,
+        );
+    }
+  }
+  return [...remedies].map(([message, remedy]) => ({
+    check: 'partitions',
+    verdict: 'problem',
+    message,
+    remedy,
+  }));
+}
+
+export async function minIsrOfTopics(
   admin: Admin,
   topics: readonly TopicDescription[],
 ): Promise<ReadonlyMap<string, number>> {

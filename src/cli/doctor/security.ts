@@ -94,7 +94,7 @@ class Probe {
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
         const isOfProtocol = error instanceof OtherProtocolError || error instanceof AuthenticationError;
-        if (error.kind === 'unreachable' && !isOfProtocol) return undefined;
+        if ((error.kind === 'unreachable' || error.kind === 'timed-out') && !isOfProtocol) return undefined;
         const isAlert = error.cause instanceof TlsError && error.cause.kind === 'refused';
         if (isAlert) return { hasTls, mechanisms: undefined };
         if (hasTls && (await this.handshake(unverified)) !== undefined)

@@ -1,10 +1,14 @@
 import { parseJson } from '../../base/json.ts';
+import { pause } from '../../base/pause.ts';
 import { isErrorOf } from '../../base/realm.ts';
 import type { ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Clock } from '../../env/clock.ts';
-import type { Finding } from './finding.ts';
+import type { Timers } from '../../env/timers.ts';
+import { type Finding, isProblem } from './finding.ts';
+import { RECHECK_MS } from './metadata.ts';
 
 const SLACK_MS = 1000;
 const PROBLEM_MS = 60_000;
@@ -12,6 +16,22 @@ const PROBLEM_MS = 60_000;
 const REGISTRATION_SLACK_MS = 5000;
 
 const SYNCHRONISE = 'synchronise the clocks of all machines (NTP, chrony)';
+
+/** Like {@link compareWithZooKeeper}, but a problem must remain on a recheck, because brokers may be starting or stopping. */
+export async function checkRegistrations(
+  timers: Timers,
+  client: ZooKeeperClient,
+  metadata: ClusterMetadata,
+  readAgain: () => Promise<ClusterMetadata | KafkaError>,
+): Promise<Finding[]> {
+  const first = await compareWithZooKeeper(client, metadata);
+  if (!first.some(isProblem)) return first;
+  await pause(timers, RECHECK_MS);
+  const later = await readAgain();
+  if (later instanceof KafkaError) return first.map((finding) => ({ ...finding, verdict: 'warning' }));
+  const second = await compareWithZooKeeper(client, later);
+  return second.filter(({ message }) => first.some((finding) => finding.message === message));
+}
 
 /** Checks that the cluster state in ZooKeeper matches the brokers' metadata. */
 export async function compareWithZooKeeper(
@@ -36,13 +56,27 @@ export async function compareWithZooKeeper(
   const registered = (await client.getChildren('/brokers/ids')).map(Number).sort((a, b) => a - b);
   const missing = registered.filter((id) => !metadata.brokers.has(id));
   const stale = [...metadata.brokers.keys()].filter((id) => !registered.includes(id));
-  if (missing.length + stale.length > 0) {
+  for (const id of stale) {
+    const message = `broker ${id} is not registered in ZooKeeper, but clients still get metadata that lists it`;
+    const remedy = 'restore its connection to ZooKeeper. If it has stopped, check the log of the controller';
+    findings.push({ check: 'brokers', verdict: 'problem', message, remedy });
+  }
+  if (missing.length > 0) {
     const message = `ZooKeeper has brokers ${registered.join(', ')}, metadata has ${[...metadata.brokers.keys()].join(', ')}`;
-    const remedy = 'brokers may be starting or stopping: retry, and restart the controller if this persists';
+    const remedy = 'brokers may be starting: retry, then check their listeners and the log of the controller';
     findings.push({ check: 'brokers', verdict: 'warning', message, remedy });
   }
   const controller = await json(client, '/controller', 'brokerid');
-  if (controller !== undefined && controller !== metadata.controllerId) {
+  // During Apache's migration to KRaft, the controller is not a broker.
+  const isKraft = Number(await json(client, '/controller', 'kraftControllerEpoch')) >= 0;
+  if (!isKraft && !registered.includes(Number(controller))) {
+    const holder =
+      controller === undefined ? 'no broker' : `broker ${String(controller)}, which is not registered`;
+    const message = `there is no controller: /controller in ZooKeeper names ${holder}`;
+    const remedy =
+      'check the broker logs for ZooKeeper errors. If /controller exists, delete it to start an election';
+    findings.push({ check: 'controller', verdict: 'problem', message, remedy });
+  } else if (controller !== metadata.controllerId) {
     const message = `ZooKeeper has broker ${String(controller)} as controller, but the brokers report ${metadata.controllerId}`;
     const remedy = 'a controller election may be in progress: retry';
     findings.push({ check: 'controller', verdict: 'warning', message, remedy });

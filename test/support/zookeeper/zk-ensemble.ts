@@ -17,6 +17,8 @@ import { RawZkClient } from './raw-zk-client.ts';
 
 export interface ZkEnsembleOptions {
   seed?: number;
+  /** The simulation to join. Default: a new one with `seed`. */
+  sim?: Simulation;
   participants?: number;
   /** Observer ids follow the participant ids. */
   observers?: number;
@@ -55,7 +57,7 @@ export class ZkEnsemble {
   constructor(options: ZkEnsembleOptions = {}) {
     const { seed = 1, participants = 3, observers = 0 } = options;
     this.options = options;
-    this.sim = new Simulation({ seed });
+    this.sim = options.sim ?? new Simulation({ seed });
     this.ids = Array.from({ length: participants + observers }, (_, i) => i + 1);
     for (const id of this.ids) this.host(id);
     this.clientHost = this.sim.host('client');

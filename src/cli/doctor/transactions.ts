@@ -1,0 +1,70 @@
+import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
+import type { ProducerState } from '../../clients/kafka/admin/transactions.ts';
+import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import type { Finding } from './finding.ts';
+
+/** The default of `transaction.max.timeout.ms`. */
+const MAX_TIMEOUT_MS = 900_000;
+
+type Partition = TopicPartition & { readonly leader: number };
+type OpenTransaction = Partition & ProducerState;
+
+/** Finds transactions that are open in a partition, and that no coordinator will complete. */
+export async function checkTransactions(admin: Admin, nowMs: number): Promise<Finding[]> {
+  const topics = [...(await admin.listTopics({ includeInternal: true })).values()];
+  const all = topics.flatMap(({ name, partitions }) => partitions.map((one) => ({ topic: name, ...one })));
+  // An offline partition, which another check reports, can hide a coordinator.
+  if (all.some(({ leader }) => leader < 0)) return [];
+  const open = await openTransactions(admin, all);
+  if (open.length === 0) return [];
+  const listed = await admin.listTransactions({ producerIds: open.map(({ producerId }) => producerId) });
+  const described = await admin.describeTransactions(listed.map(({ transactionalId }) => transactionalId));
+  const known = new Map(
+    [...described.values()].map(({ producerId, partitions }) => [producerId, partitions.map(partitionKey)]),
+  );
+  const suspects = open.filter((one) => !known.get(one.producerId)?.includes(partitionKey(one)));
+  if (suspects[0] === undefined) return [];
+  const seesAll = await hasNoAuthorizer(admin, suspects[0].leader);
+  // A transaction may have ended between the requests.
+  const stillOpen = new Set((await openTransactions(admin, suspects)).map(placeOf));
+  return suspects.flatMap((one): Finding[] => {
+    // ACLs can hide a transactional id from this user.
+    const isCertain = seesAll || known.has(one.producerId);
+    if (!stillOpen.has(placeOf(one)) || (!isCertain && nowMs - one.lastTimestampMs < MAX_TIMEOUT_MS))
+      return [];
+    const message = `broker ${one.leader}: a hanging transaction ${isCertain ? 'blocks' : 'may block'} read_committed consumers of ${placeOf(one)}`;
+    const where = `--topic ${one.topic} --partition ${one.partition}`;
+    const remedy = `confirm it with kafka-transactions.sh find-hanging ${where}, and end it with abort ${where} --start-offset ${one.currentTransactionStartOffset}`;
+    return [{ check: 'partitions', verdict: isCertain ? 'problem' : 'warning', message, remedy }];
+  });
+}
+
+function placeOf(open: OpenTransaction): string {
+  return `${partitionKey(open)} at offset ${open.currentTransactionStartOffset}`;
+}
+
+async function openTransactions(admin: Admin, partitions: readonly Partition[]): Promise<OpenTransaction[]> {
+  const described = await admin.describeProducers(partitions).settled();
+  return partitions.flatMap((partition) => {
+    const producers = described.get(partitionKey(partition)) ?? [];
+    if (producers instanceof KafkaError) {
+      // The check covers the existing topics that this user may read, on Kafka 2.8 or later.
+      if (
+        ['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION', 'UNSUPPORTED'].includes(producers.code)
+      )
+        return [];
+      throw producers;
+    }
+    return producers
+      .filter(({ currentTransactionStartOffset }) => currentTransactionStartOffset !== undefined)
+      .map((producer) => ({ ...partition, ...producer }));
+  });
+}
+
+async function hasNoAuthorizer(admin: Admin, id: number): Promise<boolean> {
+  const resource = { type: 'BROKER', name: String(id), keys: ['authorizer.class.name'] } as const;
+  const [config] = (await admin.describeConfigs([resource]).settled()).values();
+  return !(config instanceof KafkaError) && config?.entries.length === 1 && !config.entries[0]?.value;
+}

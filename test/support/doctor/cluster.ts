@@ -1,0 +1,102 @@
+import { completesWithin } from '../../../src/base/within.ts';
+import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import type { ClusterOptions } from '../../../src/clients/kafka/cluster/cluster-options.ts';
+import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { ClusterSimulation } from '../kafka/cluster-simulation.ts';
+import { ZkEnsemble } from '../zookeeper/zk-ensemble.ts';
+// The broker loads these lazily, and virtual time does not wait for files.
+import '../../../src/kafka/authentication/secured-listeners.ts';
+import '../../../src/security/tls/principal-mapper.ts';
+import '../../../src/security/tls/read-stores.ts';
+
+export const ZOOKEEPER = 'zk1:2181,zk2:2181,zk3:2181';
+const CLIENT_LIMIT_MS = 20_000;
+
+export interface ClusterLayout {
+  /** Default 3. Broker 1 is the controller. */
+  readonly brokers?: number;
+  readonly settings?: Readonly<Record<string, string>>;
+  /** The replicas of each partition of `orders`. By default, each broker leads one partition and follows the others. */
+  readonly replicas?: readonly (readonly number[])[];
+}
+
+/** Brokers with an ensemble of three servers and the topic `orders`, and the clients that use them. */
+export class DoctorCluster extends ClusterSimulation {
+  readonly ensemble = new ZkEnsemble({ sim: this.sim });
+  /** The connection settings of both the clients and `doctor`. */
+  client: ClusterOptions = { bootstrapServers: 'broker-1:9092' };
+  topic = 'orders';
+  private attempts = 0;
+
+  constructor({ settings }: ClusterLayout) {
+    super(1, {
+      'zookeeper.connect': ZOOKEEPER,
+      'offsets.topic.num.partitions': '1',
+      'transaction.state.log.num.partitions': '1',
+      'group.initial.rebalance.delay.ms': '0',
+      'replica.lag.time.max.ms': '4000',
+      'streamkeeper.disk.reserve.bytes': '100000',
+      ...settings,
+    });
+  }
+
+  override async startZooKeeper(): Promise<void> {
+    await this.ensemble.startAll();
+    await this.ensemble.serving();
+  }
+
+  override end(): void {
+    for (const name of this.sim.network.hosts.keys())
+      if (this.sim.host(name).isUp) this.sim.host(name).kill();
+  }
+
+  admin(): Admin {
+    return new Admin(this.sim.host('operator').env, this.client);
+  }
+
+  /** Does not wait for the end of the start, which some settings prevent. */
+  async restart(id: number, settings: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.stop(id);
+    await Promise.race([this.startBroker(id, settings), this.sim.advance(5000)]);
+  }
+
+  /** Whether new clients can produce to each partition, commit a transaction, and consume it all in a group. */
+  async clientsWork(): Promise<boolean> {
+    const host = this.sim.host('application');
+    const env = host.isUp ? host.env : host.restart();
+    const { topic, client } = this;
+    const id = `attempt-${this.attempts++}`;
+    const work = async (): Promise<void> => {
+      const producer = new Producer(env, client);
+      const records = (await producer.partitionsFor(topic)).map(({ partition }) => ({
+        topic,
+        partition,
+        value: id,
+      }));
+      await producer.sendMany(records);
+      const transactional = new Producer(env, { ...client, transactionalId: id });
+      await transactional.initTransactions();
+      await transactional.transaction(() => transactional.sendMany(records));
+      const consumer = new Consumer(env, {
+        ...client,
+        groupId: id,
+        autoOffsetReset: 'earliest',
+        isolationLevel: 'read_committed',
+      });
+      consumer.subscribe(topic);
+      for (let left = 2 * records.length; left > 0; )
+        left -= (await consumer.poll({ timeoutMs: 1000 })).filter(({ value }) => String(value) === id).length;
+      await consumer.commit();
+    };
+    try {
+      return await completesWithin(env.timers, CLIENT_LIMIT_MS, work());
+    } catch (error) {
+      if (error instanceof KafkaError) return false;
+      throw error;
+    } finally {
+      host.kill();
+    }
+  }
+}
