@@ -1,4 +1,3 @@
-import { isError } from '../base/realm.ts';
 import type { Timers } from './timers.ts';
 
 /** Longer than a healthy lookup, so that a host that has moved is normally found at once. */
@@ -43,7 +42,7 @@ export class NameLookups<Result> {
       return result;
     } catch (error) {
       const last = results.get(name);
-      if (last !== undefined && isError(error) && 'code' in error && error.code === 'EAI_AGAIN') return last;
+      if (last !== undefined && (error as { code?: unknown }).code === 'EAI_AGAIN') return last;
       results.delete(name);
       throw error;
     }
