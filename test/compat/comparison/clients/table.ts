@@ -42,6 +42,13 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
       return 'kafkajs abandons the pending message';
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsCommit)
       return 'kafkajs abandons the commit';
+    if (
+      side === PEER &&
+      measure === 'reordered' &&
+      cell.api === 'facade' &&
+      theirs.nextAcknowledgementMs >= 60_000
+    )
+      return 'concurrent sends without idempotence have no order, and kafkajs does not complete them';
     if (side === PEER && eventOf(cell).inTransaction)
       return 'kafkajs leaves the transaction open, which blocks read_committed consumers until it times out';
     return undefined;
