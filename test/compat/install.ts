@@ -10,6 +10,7 @@ import { bun } from '../../tools/peers/runtimes.ts';
 import { Toolbox } from '../../tools/peers/toolbox.ts';
 import { allSuites } from './apache-suites/all-suites.ts';
 import { buildSuite } from './apache-suites/build.ts';
+import { installNetworkTools } from './comparison/network/programs.ts';
 import { commandOf } from './comparison/producers/producer-process.ts';
 import { RUNNERS } from './scenarios/documentation.ts';
 
@@ -29,6 +30,7 @@ const installs: Record<string, () => Promise<unknown>> = {
     Promise.all(allSuites.filter(({ quick }) => quick.length > 0).map((suite) => buildSuite(toolbox, suite))),
   'the last release': () => buildRelease(toolbox, LAST_RELEASE),
   Bun: () => bun(toolbox),
+  'the tools for test hosts': () => installNetworkTools(toolbox),
   kcat: () => toolbox.kcat(),
   Chromium: () => toolbox.chromium(),
   PostgreSQL: () => Promise.all(POSTGRES_VERSIONS.map(postgresPrograms)),

@@ -39,4 +39,14 @@ describe('the comparison of a cell', () => {
       );
     });
   }
+
+  it('repeats a long cell only if it is worse', async () => {
+    const verdictsOf = async (runs: number[]) =>
+      (await compareCell({ measures, hasLongCells: true }, {}, side(runs), side([1, 1, 1])))?.map(
+        ({ verdict }) => verdict,
+      );
+    assert.deepEqual(await verdictsOf([0]), ['better']);
+    assert.deepEqual(await verdictsOf([2, 1, 1]), []);
+    assert.deepEqual(await verdictsOf([2, 2]), ['worse']);
+  });
 });

@@ -15,7 +15,7 @@ export interface Difference {
   readonly text: string;
 }
 
-type Rules = Pick<Table, 'measures' | 'tradeOff'>;
+type Rules = Pick<Table, 'measures' | 'tradeOff' | 'hasLongCells'>;
 
 /** Runs a cell on two sides, and returns the differences that repeat. Undefined if a side does not run it. */
 export async function compareCell(
@@ -25,6 +25,8 @@ export async function compareCell(
   other: Observer,
 ): Promise<Difference[] | undefined> {
   const seen = new Map<string, Difference[]>();
+  const counts = (same: Difference[]): boolean =>
+    same.length >= CONFIRMATIONS || (rules.hasLongCells === true && same[0]?.verdict !== 'worse');
   for (const seed of SEEDS) {
     const theirs = await other.observe(cell, seed);
     const ours = theirs && (await build.observe(cell, seed));
@@ -33,9 +35,9 @@ export async function compareCell(
       const key = `${difference.measure} ${difference.verdict}`;
       seen.set(key, [...(seen.get(key) ?? []), difference]);
     }
-    if ([...seen.values()].every(({ length }) => length >= CONFIRMATIONS)) break;
+    if ([...seen.values()].every(counts)) break;
   }
-  return [...seen.values()].flatMap((same) => (same.length >= CONFIRMATIONS ? same.slice(0, 1) : []));
+  return [...seen.values()].flatMap((same) => (counts(same) ? same.slice(0, 1) : []));
 }
 
 function differences(

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { Toolbox } from '../../../tools/peers/toolbox.ts';
+import { Missing, Toolbox } from '../../../tools/peers/toolbox.ts';
 import { TABLES } from './all-tables.ts';
 import { runTable, type Summary } from './run-table.ts';
 
@@ -37,7 +37,12 @@ async function main(): Promise<number> {
     if (positionals.length > 0 && !positionals.includes(name)) continue;
     const table = await load();
     console.log(`${name}: ${table.shows}`);
-    summaries.push(...(await runTable(table, options)));
+    try {
+      summaries.push(...(await runTable(table, options)));
+    } catch (error) {
+      if (!(error instanceof Missing)) throw error;
+      summaries.push({ isWorse: false, text: `${name}: skipped, needs ${error.message}` });
+    }
   }
   console.log(`\n${summaries.map(({ text }) => text).join('\n')}`);
   return summaries.some(({ isWorse }) => isWorse) ? 1 : 0;

@@ -24,21 +24,46 @@ export interface Summary {
   readonly text: string;
 }
 
-/** Prints the cells that differ, and returns a summary for each of the other sides. */
+/** Prints the cells that differ, and returns a summary for the targets and for each of the other sides. */
 export async function runTable(table: Table, options: RunOptions): Promise<Summary[]> {
   const { toolbox, quick, only = [] } = options;
   const cells = cellsOf(table)
     .filter((cell) => only.every((text) => cellName(cell).includes(text)))
+    .filter((cell) => !quick || (table.isQuick?.(cell) ?? true))
     .slice(0, quick ? table.sampleSize : undefined);
   if (cells.length === 0) throw new Error(`the table "${table.name}" has no cell with ${only.join(' and ')}`);
+  await table.install?.(toolbox);
   const settings = { toolbox, usesCache: options.fresh !== true };
   const build = await observerOf(table, options.build ?? WORKING_TREE, settings);
-  const summaries: Summary[] = [];
-  for (const side of options.against ?? [String(LAST_RELEASE), ...(quick ? [] : (table.peers ?? []))])
-    summaries.push(
-      await compareSides(table, cells, [build, await observerOf(table, side, settings)], options),
-    );
-  return summaries;
+  const sides = options.against ?? [String(LAST_RELEASE), ...(quick ? [] : (table.peers ?? []))];
+  const checks = sides.map(
+    (side) => async () =>
+      compareSides(table, cells, [build, await observerOf(table, side, settings)], options),
+  );
+  if (table.targets !== undefined) checks.unshift(() => checkTargets(table, cells, build, options));
+  return mapConcurrently(checks, table.hasLongCells === true ? checks.length : 1, (check) => check());
+}
+
+async function checkTargets(
+  table: Table,
+  cells: readonly Cell[],
+  build: Observer,
+  { say }: RunOptions,
+): Promise<Summary> {
+  let failures = 0;
+  await mapConcurrently(cells, table.concurrency ?? 1, async (cell) => {
+    const observed = await build.observe(cell, 1);
+    const missed = Object.entries(table.targets ?? {})
+      .filter(([, holds]) => observed !== undefined && !holds(observed, cell))
+      .map(([target]) => `missed target: ${target}`);
+    if (missed.length === 0) return;
+    failures += 1;
+    say([cellName(cell), ...missed, `${build.name}: ${JSON.stringify(observed)}`].join('\n    '));
+  });
+  return {
+    isWorse: failures > 0,
+    text: `${table.name}, ${build.name}: ${failures} of ${cells.length} cells miss a target`,
+  };
 }
 
 async function compareSides(

@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRelease, RELEASES } from '../../../tools/peers/earlier-release.ts';
-import type { Toolbox } from '../../../tools/peers/toolbox.ts';
+import { Missing, type Toolbox } from '../../../tools/peers/toolbox.ts';
 import { cellName } from './cells.ts';
 import type { Observer } from './compare-cell.ts';
-import type { Observation, Table } from './table.ts';
+import type { Cell, Observation, Table } from './table.ts';
 
 export const WORKING_TREE = 'working tree';
 
@@ -27,20 +27,24 @@ export async function observerOf(
   const cachedAs = peerVersion === undefined ? release?.toString() : `${given}-${peerVersion}`;
   const file = usesCache && cachedAs !== undefined ? cacheFile(table, cachedAs, toolbox) : undefined;
   const lines = file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  const results = new Map(lines.slice(0, -1).map((line) => JSON.parse(line) as Result));
+  const cached = lines.slice(0, -1).map((line) => JSON.parse(line) as Result);
+  const results = new Map(cached.map(([key, observation]) => [key, Promise.resolve(observation)]));
+  const runCell = async (cell: Cell, seed: number, key: string): Promise<Observation | undefined> => {
+    const observation = await table.observe(cell, { name, checkout, toolbox }, seed).catch((cause) => {
+      throw cause instanceof Missing ? cause : new Error(`${name} cannot run the cell "${key}"`, { cause });
+    });
+    if (file !== undefined && observation !== undefined)
+      appendFileSync(file, `${JSON.stringify([key, observation])}\n`);
+    return observation;
+  };
   return {
     name,
-    async observe(cell, run) {
+    observe(cell, run) {
       const seed = peerVersion === undefined ? run : 1;
       const key = `${cellName(cell)}; seed ${seed}`;
-      if (results.has(key)) return results.get(key);
-      const observation = await table.observe(cell, { name, checkout, toolbox }, seed).catch((cause) => {
-        throw new Error(`${name} cannot run the cell "${key}"`, { cause });
-      });
-      results.set(key, observation);
-      if (file !== undefined && observation !== undefined)
-        appendFileSync(file, `${JSON.stringify([key, observation])}\n`);
-      return observation;
+      const result = results.get(key) ?? runCell(cell, seed, key);
+      results.set(key, result);
+      return result;
     },
   };
 }

@@ -30,6 +30,10 @@ export interface Table<C extends Cell = Cell, O extends Observation = Observatio
   isEssential?(cell: C): boolean;
   /** The number of cells that `--quick` runs. */
   readonly sampleSize: number;
+  /** The cells from which `--quick` takes its sample. Default: all. */
+  isQuick?(cell: C): boolean;
+  /** Cells wait for minutes, so all sides run at the same time, and only a cell that is worse is repeated. */
+  readonly hasLongCells?: boolean;
   /** The number of cells that can run at a time, if they mostly wait. Default: 1. */
   readonly concurrency?: number;
   /** Further sides, which run after the last release. */
@@ -40,10 +44,14 @@ export interface Table<C extends Cell = Cell, O extends Observation = Observatio
    */
   readonly cachedPeers?: Readonly<Record<string, string>>;
   readonly measures: { readonly [Name in keyof O]: Measure<O[Name]> };
+  /** What must hold in the first run of each cell, whatever the other sides do. */
+  readonly targets?: Readonly<Record<string, (observed: O, cell: C) => boolean>>;
+  /** Runs before the first cell. If it throws `Missing`, the table is skipped. */
+  install?(toolbox: Toolbox): Promise<void>;
   /** False for a combination that cannot occur. */
   isPossible?(cell: C): boolean;
   /** `seed` is 1, and higher when a cell is repeated. Returns undefined for a cell that a peer does not run. */
-  observe(cell: C, side: Side, seed: number): Promise<O | undefined>;
+  observe(cell: C, side: Side, seed: number): Promise<Partial<O> | undefined>;
   /** The reason why a measure has to be worse in this cell, such as a conflict with a more important one. */
   tradeOff?(cell: C, measure: keyof O, observed: { ours: O; theirs: O; side: string }): string | undefined;
 }

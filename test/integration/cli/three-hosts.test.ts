@@ -9,19 +9,9 @@ import { listProcesses } from '../../../src/env/node/processes.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { readBlocks } from '../../support/docs/page.ts';
-import { repositoryPath } from '../../support/paths.ts';
+import { documented } from '../../support/docs/deployment-guide.ts';
 
 const TIMEOUT_MS = 60_000;
-const PAGE = 'docs/operations/deploying-a-cluster.md';
-const blocks = readBlocks(PAGE, readFileSync(repositoryPath(PAGE), 'utf8'));
-
-/** The block of the page that contains the text. */
-function documented(text: string): string {
-  const found = blocks.find((block) => block.text.includes(text));
-  assert(found !== undefined, `${PAGE} has no block with ${text}`);
-  return found.text;
-}
 
 interface Host {
   readonly number: number;
