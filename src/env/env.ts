@@ -16,6 +16,8 @@ export interface Env {
   readonly net: Net;
   readonly disk: Disk;
   readonly log: Log;
+  /** @internal Set by commands, which hide `log`. Clients report here instead what they wait for. */
+  readonly waitLog?: Pick<Log, 'warn'> | undefined;
   readonly tls?: Tls;
   /** If absent, each HTTP request uses a new connection from `net`, without a proxy. */
   readonly http?: Http;

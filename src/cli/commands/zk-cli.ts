@@ -140,7 +140,7 @@ export async function runZkCli(args: readonly string[], deps: Dependencies): Pro
   // Report the first connection failure, because a command then fails with an error that has no address or
   // cause.
   const env = reportingUnreachable(
-    deps.env,
+    { ...deps.env, waitLog: { warn: (text) => output.err(text) } },
     (address, error) => output.err(unreachableText(address, error)),
     1,
   );

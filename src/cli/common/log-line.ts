@@ -14,3 +14,11 @@ export function logLine(level: 'WARN' | 'ERROR', text: string, logger: string, e
   const now = new Date((env?.clock ?? nodeClock).nowMs());
   streamsOf(env).err(`[${logTime(now)}] ${level} ${text} (${logger})`);
 }
+
+/** Returns an environment whose ZooKeeper clients print what they wait for, like the log of Apache's tools. */
+export function withZooKeeperWarnings(env: ToolEnv): ToolEnv {
+  return {
+    ...env,
+    waitLog: { warn: (text) => logLine('WARN', text, 'org.apache.zookeeper.ClientCnxn', env) },
+  };
+}

@@ -3,6 +3,7 @@ import { BrokerRegistry } from '../../clients/kafka/zookeeper-based/broker-regis
 import { openZooKeeperSession } from '../../clients/kafka/zookeeper-based/zookeeper-session.ts';
 import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { CliError } from './failure.ts';
+import { withZooKeeperWarnings } from './log-line.ts';
 import type { ToolEnv } from './tool-env.ts';
 import { securityOfTool } from './zookeeper-access.ts';
 
@@ -39,7 +40,7 @@ export async function withZooKeeper<T>(
   tlsFile?: string,
 ): Promise<T> {
   const client = await openZooKeeperSession(
-    env,
+    withZooKeeperWarnings(env),
     {
       zookeeperConnect,
       zookeeperSessionTimeoutMs: 30_000,

@@ -5,6 +5,7 @@ import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { migrateAcls, missingRoots } from '../../kafka/zk/security-migration.ts';
 import { JAAS_FILE_PROPERTY } from '../../security/sasl/jaas/jaas-file.ts';
 import { CliError } from '../common/failure.ts';
+import { withZooKeeperWarnings } from '../common/log-line.ts';
 import { zooKeeperProperties } from '../common/zookeeper-access.ts';
 import { illegalArgument } from '../java/java-error.ts';
 import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
@@ -30,7 +31,7 @@ export async function migrateSecurity(
   const wanted = options.text('zookeeper.acl');
   if (wanted !== 'secure' && wanted !== 'unsecure') throw usage();
   const connectString = options.required('zookeeper.connect');
-  await using client = await ZooKeeperClient.connect(env, {
+  await using client = await ZooKeeperClient.connect(withZooKeeperWarnings(env), {
     connectString,
     sessionTimeoutMs: Number(options.required('zookeeper.session.timeout')),
     connectTimeoutMs: Number(options.required('zookeeper.connection.timeout')),

@@ -64,9 +64,9 @@ export function printConfigNotes(output: Output, notes: readonly ConfigNote[]): 
   for (const { text } of notes) output.warn(text);
 }
 
-/** Returns a client environment that warns about unreachable servers while the client retries. */
+/** Returns a client environment that warns about unreachable servers and other waits while the client retries. */
 export function clientEnv({ env, output }: Pick<SubcommandContext<unknown>, 'env' | 'output'>): Env {
-  return reportingUnreachable(env, (address, error) => {
+  return reportingUnreachable({ ...env, waitLog: output }, (address, error) => {
     output.warn(`${unreachableText(address, error)}. Retrying`);
   });
 }

@@ -233,7 +233,8 @@ export function connectorSubcommand(
   name: ConnectorSubcommand,
 ): (context: SubcommandContext<ConnectorFlags>) => Promise<number> {
   return async (context) => {
-    const { env, output, signal } = context;
+    const { output, signal } = context;
+    const env = { ...context.env, waitLog: output };
     const options = await addressOf(context);
     const api = new ConnectApi(env, options, signal);
     try {

@@ -1,5 +1,6 @@
 /** Reports records and topics that are deleted while `consume` reads them. */
 
+import { topicSubject } from '../../clients/kafka/cluster/wait-causes.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import { Handlers } from '../../clients/kafka/handlers/handlers.ts';
@@ -32,6 +33,7 @@ export function watchForDeletedTopics(consumer: Consumer, report: (error: KafkaE
     for (const [topic, count] of misses) {
       if (count !== CHECKS_UNTIL_DELETED) continue;
       const message = `topic ${topic} was deleted while it was being read`;
+      cluster.waits.alreadyLogged(topicSubject(topic), message);
       report(new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', message));
     }
   };

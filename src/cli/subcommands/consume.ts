@@ -27,7 +27,7 @@ import {
   positionInGroup,
   warnOfStartAtEnd,
 } from './consume-positions.ts';
-import { missingTopics } from './notices.ts';
+import { missingTopics, warnOfMissingTopic } from './notices.ts';
 import { decodedRecordJson, RecordDecoder } from './record-decoder.ts';
 import { recordFormat } from './record-format.ts';
 import { type Begin, isAfter, parseBegin, parseUntil } from './record-range.ts';
@@ -118,7 +118,7 @@ export async function consume(given: Context): Promise<number> {
       flags.group === undefined ? await assign(context, consumer, begin, until, hasResetPolicy) : undefined;
     if (ends === undefined) {
       for (const [topic, similar] of await missingTopics(context, context.args))
-        context.output.warn(`topic ${topic} does not exist yet${similar}`);
+        warnOfMissingTopic(context, topic, `topic ${topic} does not exist yet${similar}`);
       consumer.subscribe(context.args);
     }
     await readAll(context, consumer, { print, decoder, onPrinted }, flags.exit === true ? ends : undefined);

@@ -1,12 +1,14 @@
 /** Warnings about command lines that are valid, but probably not what the user meant. */
 
 import { closestWord } from '../../base/closest-word.ts';
+import { OutageLog } from '../../base/outage-log.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
+import { topicSubject } from '../../clients/kafka/cluster/wait-causes.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import { reportingUnreachable } from '../common/unreachable.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
-import { type ConnectionFlags, clientProperties } from './connection.ts';
+import { type ConnectionFlags, clientEnv, clientProperties } from './connection.ts';
 import type { SubcommandContext } from './subcommand.ts';
 
 /** Short, because the command's own work waits for the lookup. */
@@ -16,6 +18,12 @@ export const LOOKUP_TIMEOUT_MS = 2000;
 export function suggestion(typed: string, names: Iterable<string>): string {
   const closest = closestWord(typed, names);
   return closest === undefined ? '' : `. Did you mean ${closest}?`;
+}
+
+/** Prints a warning about a missing topic, which replaces that of the command's clients. */
+export function warnOfMissingTopic(context: SubcommandContext<unknown>, topic: string, text: string): void {
+  context.output.warn(text);
+  new OutageLog(clientEnv(context)).alreadyLogged(topicSubject(topic));
 }
 
 /** Returns the topics that do not exist, each with a {@link suggestion}. The lookup creates no topic. */

@@ -47,14 +47,19 @@ export class ProduceOutcomes {
     if (this.firstFailed === undefined || index < this.firstFailed.index) this.firstFailed = { index, where };
   }
 
-  /** Warns once of each refusal that needs an operator. Other retries, as after a leader change, are routine. */
-  retry({ code, message, partition }: BrokerError): void {
+  /**
+   * Warns once of each refusal that needs an operator, and returns whether it has warned now. Other retries, as after a
+   * leader change, are routine.
+   */
+  retry({ code, message, partition }: BrokerError): boolean {
     // A full leader that may hand over responds as after a leader change, but gives its reason.
     const isOfDisk = code === 'KAFKA_STORAGE_ERROR' || message.includes(RESERVE_SETTING);
-    if (!isOfDisk && !code.startsWith('NOT_ENOUGH_REPLICAS')) return;
+    if (!isOfDisk && !code.startsWith('NOT_ENOUGH_REPLICAS')) return false;
     this.refusals.set(partition, message);
-    if (!this.warnedCodes.has(code)) this.output.warn(`${message}. Retrying`);
+    if (this.warnedCodes.has(code)) return false;
+    this.output.warn(`${message}. Retrying`);
     this.warnedCodes.add(code);
+    return true;
   }
 
   /** A suffix for an error that does not have the broker's reason. */

@@ -19,7 +19,10 @@ export async function connectRegistry(
   // A lookup with its own time limit only gives a hint, and must not delay the subcommand.
   if (url === undefined && !isInFile && limits.timeoutMs === undefined)
     await (await import('./default-registry.ts')).checkDefaultRegistry(env, output, options, properties);
-  const registry = new SchemaRegistry(env, { ...options, timeoutMs: flags.timeout, ...limits });
+  const registry = new SchemaRegistry(
+    { ...env, waitLog: output },
+    { ...options, timeoutMs: flags.timeout, ...limits },
+  );
   signal.addEventListener('abort', () => registry.close());
   return registry;
 }

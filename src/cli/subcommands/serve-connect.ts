@@ -40,13 +40,17 @@ export async function serveConnect({
     flags.host === undefined ? withListen(env, javaListen(env, directProperties('streamkeeper'))) : env;
   const services = workers.map(
     (options, index) =>
-      new ConnectService(clientEnv({ env: workerEnv, output }), {
-        ...options,
-        ...securityOfFlags(env, flags),
-        allowedPaths: flags.allowPath,
-        host: flags.host,
-        port: flags.port ? flags.port + index : flags.port,
-      }),
+      // A worker's waits belong in its log.
+      new ConnectService(
+        { ...clientEnv({ env: workerEnv, output }), waitLog: undefined },
+        {
+          ...options,
+          ...securityOfFlags(env, flags),
+          allowedPaths: flags.allowPath,
+          host: flags.host,
+          port: flags.port ? flags.port + index : flags.port,
+        },
+      ),
   );
   const close = async (): Promise<void> => void (await Promise.all(services.map((each) => each.close())));
   acceptStopRequests('connect', (message) => output.warn(message));

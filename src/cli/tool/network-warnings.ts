@@ -7,17 +7,13 @@ import { reportingUnreachable } from '../common/unreachable.ts';
 const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
 
 /**
- * Wraps an environment to log unreachable brokers like Apache's NetworkClient, so that a wrong address is not
+ * Wraps an environment to log unreachable brokers and other waits like Apache's NetworkClient, so that nothing is
  * retried silently. `client` is a prefix such as `Consumer clientId=console-consumer`.
  */
 export function withNetworkWarnings(env: ToolEnv, client: string): ToolEnv {
-  return reportingUnreachable(env, ({ host, port }) => {
-    logLine(
-      'WARN',
-      `[${client}] Connection to node (${host}:${port}) could not be established. Node may not be available.`,
-      NETWORK_CLIENT,
-      env,
-    );
+  const warn = (text: string): void => logLine('WARN', `[${client}] ${text}`, NETWORK_CLIENT, env);
+  return reportingUnreachable({ ...env, waitLog: { warn } }, ({ host, port }) => {
+    warn(`Connection to node (${host}:${port}) could not be established. Node may not be available.`);
   });
 }
 

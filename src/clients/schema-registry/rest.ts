@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { exponentialBackoffMs } from '../../base/exponential-backoff.ts';
 import { Fifo } from '../../base/fifo.ts';
 import { pause } from '../../base/pause.ts';
+import { reportingStall } from '../../base/stall-watch.ts';
 import type { Env } from '../../env/env.ts';
 import { SchemaRegistryError } from '../../formats/common/registry-error.ts';
 import { InstanceClient, type Method } from './instance-client.ts';
@@ -48,9 +49,8 @@ export class Rest {
     if (this.inFlight < MAX_CONCURRENT_REQUESTS) this.inFlight++;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));
     try {
-      const value = read(
-        await (method === 'DELETE' ? this.delete(path) : this.withRetries(method, path, text)),
-      );
+      const response = method === 'DELETE' ? this.delete(path) : this.withRetries(method, path, text);
+      const value = read(await reportingStall(this.env, 'The schema registry', response));
       if (value !== undefined) return value;
       throw this.current.error(
         'BAD_ANSWER',

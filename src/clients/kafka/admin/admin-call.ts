@@ -4,8 +4,9 @@ import { pause } from '../../../base/pause.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { retryBackoffOf } from '../cluster/backoff.ts';
-import type { BrokerResponse, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
+import type { BrokerResponse, Cluster, Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import type { CoordinatorType } from '../cluster/coordinators.ts';
 import type { CallOptions } from '../common/call-options.ts';
 import { BrokerError, invalidArgument, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
@@ -269,7 +270,8 @@ export class AdminCall {
     ask: RequestItems<K, T, V>,
     isRetriableHere: RetryPredicate,
   ): Promise<Outcomes<K, V>> {
-    const { env } = this.cluster;
+    const { env, waits } = this.cluster;
+    const waitedFor = new Set<string | undefined>();
     const outcomes = new Map<K, V | KafkaError>();
     let open = items;
     for (let failures = 1; open.size > 0; failures++) {
@@ -284,8 +286,10 @@ export class AdminCall {
         outcomes.set(key, outcome);
         if (!passes || !(outcome instanceof KafkaError)) continue;
         route.failed?.(key, outcome);
+        if (again.size === 0) waitedFor.add(waits.failed(outcome));
         again.set(key, item);
       }
+      if (again.size === 0) for (const subject of waitedFor) waits.ended(subject);
       if (again.size === 0 || this.cluster.isClosed) break;
       const backoff = retryBackoffOf(this.cluster, failures);
       const throttle = this.throttledUntilMs - env.clock.monotonicMs();

@@ -1,5 +1,7 @@
 import { getOrPut } from '../../../base/collections.ts';
+import { FIRST_WARNING_MS } from '../../../base/outage-log.ts';
 import { pause } from '../../../base/pause.ts';
+import { type Pending, watchForStalls } from '../../../base/stall-watch.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
@@ -54,6 +56,7 @@ export class BrokerPool {
   private readonly attempts = new Set<AbortController>();
   private readonly probes = new Map<OpenConnection, Promise<unknown>>();
   private readonly sweep: Timer;
+  private readonly stalls: Timer | undefined;
   private closed = false;
   private hasConnected = false;
   /** The ApiVersions response with the highest feature epoch so far. */
@@ -65,6 +68,7 @@ export class BrokerPool {
     this.settings = settings;
     const intervalMs = Math.max(1, settings.connectionsMaxIdleMs / 4);
     this.sweep = env.timers.every(intervalMs, () => this.closeIdle(), { inBackground: true });
+    this.stalls = watchForStalls(env, FIRST_WARNING_MS, () => this.pending());
   }
 
   /** Rejects with a {@link NetworkError}, or with CLOSED. */
@@ -103,6 +107,13 @@ export class BrokerPool {
     return open?.connection.isOpen === true ? open.connection.requestsInFlight : undefined;
   }
 
+  /** An open connection without requests in flight, if there is one. */
+  idleConnection(): OpenConnection | undefined {
+    for (const { open } of this.slots.values())
+      if (open?.connection.isOpen === true && open.connection.requestsInFlight === 0) return open;
+    return undefined;
+  }
+
   /** Whether `open` is the data connection of a broker. */
   isConnectionTo(node: BrokerNode, open: OpenConnection): boolean {
     return this.slots.get(`data ${node.id}`)?.open === open;
@@ -121,6 +132,7 @@ export class BrokerPool {
   close(): void {
     this.closed = true;
     this.sweep.cancel();
+    this.stalls?.cancel();
     this.securing.security?.close();
     for (const attempt of this.attempts) attempt.abort();
     for (const { open } of this.slots.values()) open?.connection.close();
@@ -175,7 +187,10 @@ export class BrokerPool {
       const { reconnectBackoffMs: first, reconnectBackoffMaxMs: longest } = this.settings;
       slot.nextAttemptMs = clock.monotonicMs() + backoffMs(random, first, longest, slot.failures);
       if (!(error instanceof NetworkError)) throw error;
-      throw this.securing.troubles?.attemptFailed(nameOf(slot.address), slot.nodeId, error) ?? error;
+      throw (
+        this.securing.troubles?.attemptFailed(nameOf(slot.address), slot.nodeId, error, slot.failures) ??
+        error
+      );
     } finally {
       this.attempts.delete(attempt);
     }
@@ -209,6 +224,16 @@ export class BrokerPool {
       connection.close();
       throw error;
     }
+  }
+
+  private pending(): Pending[] {
+    const { troubles } = this.securing;
+    if (troubles === undefined) return [];
+    return [...this.slots.values()].flatMap(({ address, opening, open }) => {
+      if (opening !== undefined) return troubles.pendingAttempt(nameOf(address), opening);
+      if (open === undefined) return [];
+      return troubles.pendingRequest(nameOf(address), open.connection, this.settings.requestTimeoutMs) ?? [];
+    });
   }
 
   private closeIdle(): void {

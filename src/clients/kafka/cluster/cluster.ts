@@ -1,12 +1,9 @@
 import { unlessAborted } from '../../../base/abort.ts';
+import { OutageLog } from '../../../base/outage-log.ts';
 import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
-import {
-  FindCoordinatorRequest,
-  FindCoordinatorResponse,
-} from '../../../wire/kafka/messages/10-find-coordinator.ts';
 import {
   type Draft,
   type Infer,
@@ -22,20 +19,14 @@ import { BootstrapList } from './bootstrap-list.ts';
 import { BrokerPool, type Channel, type OpenConnection } from './broker-pool.ts';
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
-import { connectCandidates } from './connect-candidates.ts';
+import { connectCandidates, hasEqualCandidates } from './connect-candidates.ts';
 import { ConnectionTroubles } from './connection-troubles.ts';
+import { type CoordinatorKey, Coordinators, type CoordinatorType, coordinatorName } from './coordinators.ts';
 import { firstReachable } from './first-reachable.ts';
 import { hedged } from './hedged-request.ts';
 import { hasSameTopics, isRefreshOf, metadataAfter } from './metadata-after.ts';
 import { MissingLeaders } from './missing-leaders.ts';
-
-export type CoordinatorType = 'group' | 'transaction' | 'share';
-
-const COORDINATOR_KEY_TYPES: Readonly<Record<CoordinatorType, number>> = {
-  group: 0,
-  transaction: 1,
-  share: 2,
-};
+import { Waits } from './waits.ts';
 
 /** If the broker count has not changed for this long, no more brokers are expected. */
 const BROKERS_SETTLED_MS = 5000;
@@ -43,18 +34,8 @@ const BROKERS_SETTLED_MS = 5000;
 /** With `isImpatient`, how long to wait for one broker before also trying the next. */
 const HEAD_START_MS = 250;
 
-/** Errors which mean that the broker is not, or no longer, the coordinator of the key. */
-const COORDINATOR_MOVED: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_COORDINATOR,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-]);
-
 /** The destination of a request: a broker id, any broker, the controller, or the coordinator of a key. */
-export type Target =
-  | number
-  | 'any'
-  | 'controller'
-  | { readonly coordinator: CoordinatorType; readonly key: string };
+export type Target = number | 'any' | 'controller' | CoordinatorKey;
 
 export interface RequestOptions {
   /** The response timeout. Default `requestTimeoutMs`. */
@@ -104,6 +85,8 @@ export class Cluster {
   readonly env: Env;
   readonly settings: ClusterSettings;
   readonly missingLeaders: MissingLeaders;
+  /** @internal */
+  readonly waits: Waits;
   /**
    * @internal Whether lookups go to a random one of the least loaded brokers, so that a broker with stale metadata does
    * not get them all. An admin client keeps to the first, so that successive calls see each change once it has appeared.
@@ -125,7 +108,7 @@ export class Cluster {
   private maxBrokers: number;
   /** The broker count of the last response, and since when it has been unchanged. */
   private reported = { brokers: 0, sinceMs: Number.NEGATIVE_INFINITY };
-  private readonly coordinators = new Map<string, number>();
+  private readonly coordinators: Coordinators;
   private readonly listeners = new Set<(metadata: ClusterMetadata) => void>();
   private closed = false;
   private readonly backoffs = new Set<() => void>();
@@ -141,7 +124,23 @@ export class Cluster {
     this.bootstrapList = resolve && new BootstrapList(this.env, this.settings, resolve);
     this.isImpatient = options.isImpatient === true;
     this.troubles = new ConnectionTroubles(env, fields, onConnectionProblem);
-    this.missingLeaders = new MissingLeaders(env, fields, onConnectionProblem === undefined);
+    const isLogged = onConnectionProblem === undefined || env.waitLog !== undefined;
+    this.missingLeaders = new MissingLeaders(env, fields, isLogged);
+    this.waits = new Waits({
+      env,
+      outages: isLogged ? new OutageLog(env, fields) : undefined,
+      retryBackoffMaxMs: this.settings.retryBackoffMaxMs,
+      idleConnection: () => this.pool.idleConnection(),
+    });
+    this.coordinators = new Coordinators({
+      waits: this.waits,
+      brokerOf: (nodeId) => this.known.brokers.get(nodeId),
+      addBroker: (node) => {
+        this.known = this.known.withBroker(node);
+      },
+      request: (messages, body, versions) =>
+        this.request('any', messages, body, { versions, isHedged: true, isSpread: this.spreadsLookups }),
+    });
     this.pool = new BrokerPool(env, this.settings, {
       security: securitySource(env, options),
       troubles: this.troubles,
@@ -224,7 +223,11 @@ export class Cluster {
         }),
         { isHedged: true, isSpread },
       );
-    const isSpread = this.spreadsLookups && target === 'any' && isRefreshOf(this.known, topics);
+    const isSpread =
+      this.spreadsLookups &&
+      target === 'any' &&
+      isRefreshOf(this.known, topics) &&
+      hasEqualCandidates(this.pool, this.known.brokers.values());
     let response = await ask(isSpread);
     // Unlike leaders, topics have no epoch. Between two brokers that disagree, one would be recreated again and again.
     if (isSpread && !hasSameTopics(this.known, response, topics === null)) response = await ask(false);
@@ -238,6 +241,7 @@ export class Cluster {
     );
     const nowMs = this.env.clock.monotonicMs();
     const brokers = response.brokers.length;
+    this.waits.brokersListed(brokers);
     this.maxBrokers = Math.max(this.maxBrokers, brokers);
     if (brokers !== this.reported.brokers) this.reported = { brokers, sinceMs: nowMs };
     if (topics === null || topics.length === this.tracked?.size) this.refreshedAtMs = nowMs;
@@ -377,12 +381,11 @@ export class Cluster {
       if (error instanceof UnsupportedVersionError) throw new NetworkError('unsupported', error.message);
       if (typeof target === 'object' && isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
         // The coordinator has died since the lookup, and another broker will take over.
-        this.forget(target);
-        const what = `the ${target.coordinator} coordinator of ${target.key}`;
-        throw new BrokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, what, error.message);
+        this.coordinators.forget(target);
+        throw new BrokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, coordinatorName(target), error.message);
       }
       if (error instanceof NetworkError && error.retriable) {
-        if (typeof target === 'object') this.forget(target);
+        if (typeof target === 'object') this.coordinators.forget(target);
         else if (target === 'controller') this.forgetController();
       }
       throw error;
@@ -413,9 +416,7 @@ export class Cluster {
    * did.
    */
   coordinatorMoved(coordinator: CoordinatorType, key: string, errorCode: number): boolean {
-    if (!COORDINATOR_MOVED.has(errorCode)) return false;
-    this.forget({ coordinator, key });
-    return true;
+    return this.coordinators.forgetIfMoved({ coordinator, key }, errorCode);
   }
 
   /** Invalidates the cached controller. */
@@ -424,34 +425,8 @@ export class Cluster {
   }
 
   /** The broker that coordinates a key. Rejects with a {@link BrokerError}. */
-  async coordinatorOf(coordinator: CoordinatorType, key: string): Promise<number> {
-    const id = `${coordinator} ${key}`;
-    const known = this.coordinators.get(id);
-    // A broker that has left the metadata no longer coordinates anything.
-    if (known !== undefined && this.known.brokers.has(known)) return known;
-    const keyType = COORDINATOR_KEY_TYPES[coordinator];
-    const response = await this.request(
-      'any',
-      { request: FindCoordinatorRequest, response: FindCoordinatorResponse },
-      (version) => {
-        if (version >= 4) return { keyType, coordinatorKeys: [key] };
-        return version >= 1 ? { key, keyType } : { key };
-      },
-      {
-        versions: { min: coordinator === 'group' ? 0 : 1, max: FindCoordinatorRequest.versions.max },
-        isHedged: true,
-        isSpread: this.spreadsLookups,
-      },
-    );
-    const found = response.coordinators[0] ?? response;
-    throwIfError(found.errorCode, `the ${coordinator} coordinator of ${key}`, found.errorMessage);
-    const { nodeId, host, port } = found;
-    // The coordinator may be missing from older metadata, or have another address there.
-    const node = this.known.brokers.get(nodeId);
-    if (node?.host !== host || node.port !== port)
-      this.known = this.known.withBroker({ id: nodeId, host, port, rack: node?.rack ?? null });
-    this.coordinators.set(id, nodeId);
-    return nodeId;
+  coordinatorOf(coordinator: CoordinatorType, key: string): Promise<number> {
+    return this.coordinators.find({ coordinator, key });
   }
 
   /**
@@ -461,13 +436,17 @@ export class Cluster {
     const { clock, timers } = this.env;
     const isTransient = options.isTransient ?? isRetriable;
     const endMs = clock.monotonicMs() + (options.timeoutMs ?? this.settings.apiTimeoutMs);
+    const waitedFor = new Set<string | undefined>();
     for (let failures = 1; ; failures++) {
       options.signal?.throwIfAborted();
       try {
-        return await attempt();
+        const result = await attempt();
+        for (const subject of waitedFor) this.waits.ended(subject);
+        return result;
       } catch (error) {
         const leftMs = endMs - clock.monotonicMs();
         if (!isTransient(error) || leftMs <= 0 || this.closed) throw error;
+        waitedFor.add(this.waits.failed(error));
         const delayMs = Math.min(retryBackoffOf(this, failures), leftMs);
         await (options.signal === undefined ? this.backOff(delayMs) : pause(timers, delayMs, options.signal));
       }
@@ -589,10 +568,7 @@ export class Cluster {
 
   private notifyListeners(): void {
     this.missingLeaders.metadataChanged(this.known);
+    this.waits.metadataChanged(this.known);
     for (const listener of [...this.listeners]) listener(this.known);
-  }
-
-  private forget(target: { readonly coordinator: CoordinatorType; readonly key: string }): void {
-    this.coordinators.delete(`${target.coordinator} ${target.key}`);
   }
 }

@@ -1,6 +1,8 @@
-import { OutageLog } from '../../../base/outage-log.ts';
+import { FIRST_WARNING_MS, OutageLog } from '../../../base/outage-log.ts';
+import type { Pending } from '../../../base/stall-watch.ts';
 import type { Env } from '../../../env/env.ts';
 import type { LogFields } from '../../../env/log.ts';
+import { isFetch } from '../network/api-kinds.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { BrokerConnection } from '../network/broker-connection.ts';
 import { NetworkError, OtherProtocolError } from '../network/network-error.ts';
@@ -11,6 +13,11 @@ const MISMATCHES_TO_REPORT = 3;
 /** A client that still needs a broker fails more often than this, with the default timeouts. */
 const RECENT_FAILURE_MS = 45_000;
 const MAX_CAUSES = 3;
+/** Commands print their own warning at this consecutive failure to reach an address. */
+const UNREACHABLE_REPORTED_AT = 2;
+const ASSIGNMENT = "The group's assignment";
+const REBALANCE_CAUSE =
+  'the rebalance waits for the other members, and for a killed member until its session.timeout.ms has passed';
 
 interface Failure {
   readonly message: string;
@@ -26,7 +33,9 @@ interface Failure {
 export class ConnectionTroubles {
   private readonly env: Env;
   private readonly report: (error: NetworkError) => void;
-  /** Undefined if the client's owner reports connection problems itself. */
+  /** Whether the client's owner reports connection problems itself, so that errors need not explain them. */
+  private readonly ownerReports: boolean;
+  /** Undefined if the owner reports connection problems and has no `waitLog`. */
   private readonly outages: OutageLog | undefined;
   /** The latest rejection or protocol mismatch, cleared when a broker responds. */
   private latest: NetworkError | undefined;
@@ -43,7 +52,8 @@ export class ConnectionTroubles {
     this.env = env;
     // Non-retriable errors reach the caller, so they are not logged.
     this.report = report ?? ((error) => (error.retriable ? env.log.warn(error.message, fields) : undefined));
-    this.outages = report === undefined ? new OutageLog(env, fields) : undefined;
+    this.ownerReports = report !== undefined;
+    this.outages = !this.ownerReports || env.waitLog !== undefined ? new OutageLog(env, fields) : undefined;
   }
 
   /** The recent connection errors, or an empty string. */
@@ -63,9 +73,14 @@ export class ConnectionTroubles {
 
   /**
    * Records a failed connection attempt, and returns the error for its caller. `nodeId` is the broker that
-   * advertises the address, or undefined for a bootstrap address.
+   * advertises the address, or undefined for a bootstrap address. `attempts` counts consecutive failures.
    */
-  attemptFailed(address: string, nodeId: number | undefined, error: NetworkError): NetworkError {
+  attemptFailed(
+    address: string,
+    nodeId: number | undefined,
+    error: NetworkError,
+    attempts: number,
+  ): NetworkError {
     this.noteMismatch(address, error);
     if (this.outages === undefined || (error instanceof AuthenticationError && !error.retriable))
       return error;
@@ -73,9 +88,46 @@ export class ConnectionTroubles {
     const explained = isSuspect ? withListenerAdvice(error, nodeId) : error;
     if (error.retriable && (this.counts.get(address) ?? 0) >= reportedAfter(error))
       this.outages.alreadyLogged(brokerAt(address));
+    if (this.ownerReports && error.kind === 'unreachable' && attempts === UNREACHABLE_REPORTED_AT)
+      this.outages.alreadyLogged(brokerAt(address));
     this.stalled.delete(address);
     this.noteFailure(address, explained, nodeId === undefined);
-    return explained;
+    return this.ownerReports ? error : explained;
+  }
+
+  pendingAttempt(address: string, attempt: object): Pending {
+    const cause =
+      'no response to a new connection: check the address, firewalls, and whether the broker is frozen';
+    return { id: attempt, stalled: () => this.outages?.failed(brokerAt(address), cause, FIRST_WARNING_MS) };
+  }
+
+  /** The request that a connection waits for, unless that is a fetch which may still wait for new records. */
+  pendingRequest(
+    address: string,
+    connection: BrokerConnection,
+    requestTimeoutMs: number,
+  ): Pending | undefined {
+    const request = connection.oldestRequest;
+    if (request === undefined) return undefined;
+    const { name } = request.api;
+    const nowMs = this.env.clock.monotonicMs();
+    if (isFetch(name) && request.deadlineMs - nowMs > requestTimeoutMs) return undefined;
+    if (name === 'JoinGroup' || name === 'SyncGroup') {
+      return {
+        id: request,
+        stalled: () => this.outages?.waiting(ASSIGNMENT, REBALANCE_CAUSE, FIRST_WARNING_MS),
+        ended: () => (connection.isOpen ? this.outages?.waitEnded(ASSIGNMENT) : undefined),
+      };
+    }
+    const cause =
+      connection.throttledUntilMs > nowMs
+        ? 'it throttles this client, which has exceeded a quota'
+        : `no response to the ${name} request: the broker may be frozen, or wait for its followers or for ZooKeeper`;
+    return {
+      id: request,
+      stalled: () => this.outages?.failed(brokerAt(address), cause, FIRST_WARNING_MS),
+      ended: () => (connection.isOpen ? this.recovered(address) : undefined),
+    };
   }
 
   /** Records that a connection has closed. `established` is undefined if that happened during the handshake. */
@@ -104,7 +156,8 @@ export class ConnectionTroubles {
   private noteFailure(address: string, { message }: NetworkError, isBootstrap: boolean, waitedMs = 0): void {
     if (this.outages === undefined) return;
     this.forgetOldFailures();
-    this.failures.set(address, { message, atMs: this.env.clock.monotonicMs(), isBootstrap });
+    if (!this.ownerReports)
+      this.failures.set(address, { message, atMs: this.env.clock.monotonicMs(), isBootstrap });
     this.outages.failed(brokerAt(address), message, waitedMs);
   }
 

@@ -21,7 +21,7 @@ interface Wait {
 /** Tells the user which partitions without a leader a client waits for, in the log and in the errors of timeouts. */
 export class MissingLeaders {
   private readonly env: Env;
-  /** Undefined if the client's owner reports connection problems itself. */
+  /** Undefined if the client's owner reports all problems itself. */
   private readonly outages: OutageLog | undefined;
   /** By topic. */
   private readonly waits = new Map<string, Wait>();

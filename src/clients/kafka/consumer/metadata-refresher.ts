@@ -7,10 +7,12 @@ import { BrokerError, isRetriable, withTopic } from '../common/kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import type { Subscription } from './state/subscription.ts';
 
-/** A topic that is being created is unknown for a moment. */
-const WARN_OF_MISSING_AFTER_MS = 3000;
 /** After this many refreshes, a consumer looks for a missing topic no more often than it fetches the others. */
 const MAX_PROMPT_MISSES = 5;
+const FATAL_TOPIC_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+]);
 
 interface RefresherOptions {
   readonly allowAutoCreateTopics: boolean;
@@ -36,8 +38,6 @@ export class MetadataRefresher {
   private again = false;
   /** Refreshes in a row after which something was still missing. */
   private misses = 0;
-  /** When to warn of each subscribed topic that does not exist. Infinite after the warning. */
-  private warnAtMs = new Map<string, number>();
 
   constructor(cluster: Cluster, subscription: Subscription, options: RefresherOptions) {
     this.cluster = cluster;
@@ -71,18 +71,11 @@ export class MetadataRefresher {
   }
 
   private warnOfMissingTopics(): void {
-    const { env, metadata } = this.cluster;
-    const nowMs = env.clock.monotonicMs();
-    const before = this.warnAtMs;
-    this.warnAtMs = new Map();
+    const { waits, metadata } = this.cluster;
     for (const topic of this.subscription.topics) {
-      if (metadata.topicErrors.get(topic) !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue;
-      const atMs = before.get(topic) ?? nowMs + WARN_OF_MISSING_AFTER_MS;
-      this.warnAtMs.set(topic, nowMs < atMs ? atMs : Number.POSITIVE_INFINITY);
-      if (nowMs >= atMs)
-        env.log.warn(
-          `topic ${topic} does not exist, and the consumer waits for it: create it, or check its name`,
-        );
+      const errorCode = metadata.topicErrors.get(topic);
+      if (errorCode !== undefined && !FATAL_TOPIC_ERRORS.has(errorCode))
+        waits.failed(new BrokerError(errorCode, `topic ${topic}`));
     }
   }
 
@@ -115,10 +108,7 @@ export class MetadataRefresher {
       const metadata = await cluster.askMetadata(all ? null : topics, this.options.allowAutoCreateTopics);
       for (const [topic, errorCode] of metadata.topicErrors) {
         if (!subscription.topicsToKnow.has(topic)) continue;
-        if (
-          errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
-          errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION
-        )
+        if (FATAL_TOPIC_ERRORS.has(errorCode))
           this.options.fail(withTopic({ topic }, new BrokerError(errorCode, `topic ${topic}`)), topic);
       }
       subscription.matchPattern(metadata, this.options.excludeInternalTopics);

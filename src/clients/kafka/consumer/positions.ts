@@ -127,7 +127,10 @@ export class Positions {
     } catch (error) {
       this.failed(partitions.map((partition) => ({ partition, error })));
     } finally {
-      for (const partition of partitions) this.inFlight.delete(partition);
+      for (const partition of partitions) {
+        this.inFlight.delete(partition);
+        if (partition.phase === 'fetching') this.context.cluster.waits.ended(positionSubject(partition));
+      }
       this.context.wake();
       this.context.drive();
     }
@@ -314,13 +317,20 @@ export class Positions {
     if (failures.length === 0) return;
     const { cluster } = this.context;
     if (cluster.isClosed) return;
-    for (const { partition } of failures) backOff(cluster, partition);
+    for (const { partition, error } of failures) {
+      backOff(cluster, partition);
+      if (isRetriable(error)) cluster.waits.failed(error, positionSubject(partition));
+    }
     const fatal = failures.find(({ error }) => !isRetriable(error));
     if (fatal !== undefined) this.context.fail(fatal.error, fatal.partition.topic);
     if (failures.some(({ error }) => error instanceof BrokerError || isKafkaError(error, 'UNREACHABLE'))) {
       this.context.refreshMetadata();
     }
   }
+}
+
+function positionSubject(partition: AssignedPartition): string {
+  return `The position in ${partition}`;
 }
 
 function timestampOf(target: ResetTarget, nowMs: number): number {

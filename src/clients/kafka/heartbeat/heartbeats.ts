@@ -3,6 +3,7 @@ import { inBackground, type Timer, together } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { repeatBackoffMs, retryBackoffOf } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { groupSubject } from '../cluster/wait-causes.ts';
 import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import {
   type HeartbeatBody,
@@ -123,6 +124,7 @@ export class Heartbeats<Body extends HeartbeatBody, Reply extends HeartbeatResul
       if (response.errorCode === ErrorCode.NONE) {
         this.failures = 0;
         this.dueMs = this.nowMs + response.heartbeatIntervalMs;
+        this.cluster.waits.ended(groupSubject(this.options.groupId));
         member.accepted(response);
       } else this.refused(response, body.memberEpoch === 0);
     } catch (error) {
@@ -149,6 +151,7 @@ export class Heartbeats<Body extends HeartbeatBody, Reply extends HeartbeatResul
     }
     if (verdict === 'moved') this.cluster.coordinatorMoved('group', groupId, errorCode);
     if (verdict === 'troubled') member.troubled(error);
+    else this.cluster.waits.failed(error, groupSubject(groupId));
     this.scheduleRetry();
   }
 

@@ -14,6 +14,7 @@ import { FrameSplitter, frame } from '../../../wire/kafka/frame.ts';
 import { RequestHeader, ResponseHeader } from '../../../wire/kafka/headers.ts';
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../../wire/kafka/messages/18-api-versions.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
+import { CACHED_APIS, isFetch, LONG_RUNNING_APIS } from './api-kinds.ts';
 import {
   apiVersionsRequestBody,
   type BrokerApiVersions,
@@ -34,13 +35,6 @@ const DEFAULT_MAX_RESPONSE_BYTES = 512 * 1024 * 1024;
 /** Maximum number of bytes preallocated for a response, whatever size it declares. */
 const TRUSTED_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
-/**
- * Requests that a broker may delay for a long time. It reads the next request only after responding, and the
- * SASL session may have expired by then.
- */
-const LONG_RUNNING_APIS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
-/** Requests that a broker serves from its memory, also while it is unable to serve any other. */
-const CACHED_APIS: ReadonlySet<string> = new Set(['ApiVersions', 'Metadata']);
 
 export interface BrokerConnectionOptions {
   readonly host: string;
@@ -131,7 +125,7 @@ export class BrokerConnection {
    * The broker throttles this connection until then (KIP-219). That time does not count towards request
    * timeouts.
    */
-  private throttledUntilMs = Number.NEGATIVE_INFINITY;
+  throttledUntilMs = Number.NEGATIVE_INFINITY;
   /** Callbacks that wait for the socket to drain. */
   private readonly drained: (() => void)[] = [];
   private session: SaslSession | undefined;
@@ -201,6 +195,11 @@ export class BrokerConnection {
   /** The correlation id of the next request. */
   get correlationId(): number {
     return this.nextCorrelationId;
+  }
+
+  /** The request whose response comes next. */
+  get oldestRequest(): { readonly api: Api; readonly deadlineMs: number } | undefined {
+    return this.inFlight.peek();
   }
 
   /** The number of requests that wait for a response. */
@@ -338,7 +337,7 @@ export class BrokerConnection {
   private behindFetches(deadlineMs: number): number {
     let latestMs = deadlineMs;
     for (const { api, deadlineMs: fetchMs } of this.longRunning) {
-      if (fetchMs > latestMs && (api.name === 'Fetch' || api.name === 'ShareFetch')) latestMs = fetchMs;
+      if (fetchMs > latestMs && isFetch(api.name)) latestMs = fetchMs;
     }
     return latestMs;
   }

@@ -23,7 +23,7 @@ export function suspectedMismatch(
     progress === 'nothing' &&
     pending.request === ApiVersionsRequest
   )
-    return 'the broker may be stopped, or this port may require TLS (ssl, security.protocol)';
+    return "the broker may be stopped, this may be ZooKeeper's port, or this port may require TLS (ssl, security.protocol)";
   if (login === undefined && progress === 'versions')
     return 'this port may require SASL authentication (sasl, security.protocol)';
   return undefined;

@@ -302,7 +302,10 @@ export class TransactionCoordinator {
       this.inFlight = kind;
       const result = await attempt().catch(onFailure);
       this.inFlight = undefined;
-      if (result?.errorCode === ErrorCode.NONE) return;
+      if (result?.errorCode === ErrorCode.NONE) {
+        cluster.waits.ended(this.waitSubject);
+        return;
+      }
       if (result !== undefined) {
         if (INDEFINITE.has(result.errorCode)) this.mayHaveTakenEffect(kind);
         this.judge(result, env.clock.monotonicMs() >= topicDeadlineMs);
@@ -317,6 +320,10 @@ export class TransactionCoordinator {
       await pause(env.timers, waitMs, this.backoff.signal).catch(() => undefined);
       this.throwUnlessNeeded(kind);
     }
+  }
+
+  private get waitSubject(): string {
+    return `Transactional id ${this.options.state.transactionalId}`;
   }
 
   private throwUnlessNeeded(kind: RequestKind): void {
@@ -358,6 +365,7 @@ export class TransactionCoordinator {
     const isTopicGone = isTopicOverdue && errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     switch (isTopicGone ? 'abortable' : transactionVerdict(errorCode, error.retriable)) {
       case 'retry':
+        cluster.waits.failed(error, this.waitSubject);
         return;
       case 'fenced': {
         const fenced = new BrokerError(

@@ -21,7 +21,7 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
 
 /**
  * Warns once if a subscription yields no assignment. The protocol has no error for this, because the
- * coordinator or the topic may still appear.
+ * topic may still appear.
  */
 export function checkSubscriptionLater(
   cluster: Cluster,
@@ -35,15 +35,8 @@ export function checkSubscriptionLater(
       const { topicErrors } = await cluster.refresh();
       for (const topic of topics) {
         const remedy = REMEDIES.get(topicErrors.get(topic) ?? ErrorCode.NONE);
-        if (remedy !== undefined)
-          log.warn(`a share consumer waits for a topic, and ${remedy}`, { groupId, topic });
+        if (remedy !== undefined) cluster.waits.waitedForTopic(topic, remedy, CHECK_DELAY_MS);
       }
-      // A connection problem has its own warning, and the advice below would be wrong for it.
-      if (!member.isJoining || cluster.likelyCause !== '') return;
-      log.warn(
-        'a share consumer still waits for the coordinator of its group: check that there are at least offsets.topic.replication.factor brokers',
-        { groupId },
-      );
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (!cluster.isClosed)

@@ -5,6 +5,7 @@ import { hex } from '../../../base/hex.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { OutageLog } from '../../../base/outage-log.ts';
 import { ownCopy } from '../../../base/own-bytes.ts';
+import { type Pending, STALL_WARNING_MS, watchForStalls } from '../../../base/stall-watch.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
@@ -147,6 +148,7 @@ export class Session {
   /** One server is enough, so the ensemble is logged as a whole, by this name. */
   private readonly ensembleName: string;
   private readonly outages: OutageLog;
+  private readonly stalls: Timer | undefined;
 
   constructor(env: Env, options: SessionOptions) {
     this.env = env;
@@ -154,6 +156,7 @@ export class Session {
     this.servers = shuffled(options.servers, env);
     this.ensembleName = `ZooKeeper at ${options.servers.map(({ host, port }) => `${host}:${port}`).join(',')}`;
     this.outages = new OutageLog(env);
+    this.stalls = watchForStalls(env, STALL_WARNING_MS, () => this.pending());
     this.sessionId = options.session?.id ?? 0n;
     this.#password = options.session?.password ?? Buffer.alloc(PASSWORD_BYTES);
     this.wasReadWrite = options.session !== undefined;
@@ -456,6 +459,22 @@ export class Session {
       this.#options.onRefusedByAll();
   }
 
+  private pending(): Pending[] {
+    const { outages, ensembleName } = this;
+    const id = this.current === 'connecting' ? this : this.sent.peek();
+    if (id === undefined) return [];
+    const cause =
+      [...this.lossReasons.values()].join('; ') ||
+      `no response from ${this.#connection?.name}: check the address, firewalls, and whether the server is frozen`;
+    return [
+      {
+        id,
+        stalled: () => outages.waiting(ensembleName, cause, STALL_WARNING_MS),
+        ended: () => (this.isConnected ? outages.connected(ensembleName) : undefined),
+      },
+    ];
+  }
+
   private failRequests(): void {
     const [sent, waiting] = [this.sent.drain(), this.waiting.drain()];
     for (const { request, bytes } of sent) {
@@ -470,6 +489,7 @@ export class Session {
   /** Enters a terminal state. */
   private finish(state: 'expired' | 'authFailed' | 'closed', event: SessionEvent): void {
     if (this.current === 'closed' || this.current === state) return;
+    this.stalls?.cancel();
     this.current = state;
     this.search?.cancel();
     this.#connection?.drop();

@@ -6,6 +6,7 @@ import { SyncGroupRequest, SyncGroupResponse } from '../../../../wire/kafka/mess
 import type { Infer, Message } from '../../../../wire/kafka/schema/index.ts';
 import type { VersionRange } from '../../../../wire/kafka/schema/version-range.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { groupSubject } from '../../cluster/wait-causes.ts';
 import { BrokerError } from '../../common/kafka-error.ts';
 import type { GroupMetadata } from '../state/consumer-offsets.ts';
 
@@ -79,6 +80,7 @@ export class ClassicRequests {
       { versions: versionsFor(identity, SyncGroupRequest, FIRST_STATIC.sync) },
     );
     this.check(response.errorCode, 'SyncGroup for');
+    this.cluster.waits.ended(groupSubject(this.target.key));
     return response.assignment;
   }
 
@@ -90,6 +92,7 @@ export class ClassicRequests {
       { timeoutMs, versions: versionsFor(identity, HeartbeatRequest, FIRST_STATIC.heartbeat) },
     );
     this.check(response.errorCode, 'heartbeat to');
+    this.cluster.waits.ended(groupSubject(this.target.key));
   }
 
   async leave(
@@ -114,7 +117,9 @@ export class ClassicRequests {
     if (errorCode === ErrorCode.NONE) return;
     const { key } = this.target;
     this.cluster.coordinatorMoved('group', key, errorCode);
-    throw new BrokerError(errorCode, `${what} group ${key}`);
+    const error = new BrokerError(errorCode, `${what} group ${key}`);
+    if (error.retriable) this.cluster.waits.failed(error, groupSubject(key));
+    throw error;
   }
 }
 

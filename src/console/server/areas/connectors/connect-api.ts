@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { errorMessage } from '../../../../base/error-message.ts';
 import { parseJson } from '../../../../base/json.ts';
+import { reportingStall } from '../../../../base/stall-watch.ts';
 import { shortened } from '../../../../base/text.ts';
 import type { Env } from '../../../../env/env.ts';
 import { tlsContext } from '../../../../env/tls.ts';
@@ -29,6 +30,7 @@ export class ConnectApi {
   readonly url: string;
   readonly #authorization: Readonly<Record<string, string>> = {};
   readonly #secrets = new Set<string>();
+  private readonly env: Env;
   private readonly http: HttpClient;
   private readonly signal: AbortSignal;
 
@@ -39,6 +41,7 @@ export class ConnectApi {
         'this console has no Connect worker configured: start it with --connect-url',
       );
     this.url = connectUrl.replace(/\/+$/, '');
+    this.env = env;
     this.signal = signal;
     this.http = new HttpClient(env, {
       tls: /^https:/i.test(this.url)
@@ -89,7 +92,8 @@ export class ConnectApi {
       ...this.#authorization,
     };
     const request = { method, url: new URL(this.url + path), headers, body: body && JSON.stringify(body) };
-    const response = await this.http.send(request, 'same origin', this.signal).catch((error: unknown) => {
+    const sent = this.http.send(request, 'same origin', this.signal);
+    const response = await reportingStall(this.env, 'The Connect worker', sent).catch((error: unknown) => {
       const text = `no response from the Connect worker at ${this.url}: ${errorMessage(error)}`;
       throw new ConsoleError('UNAVAILABLE', text, 409);
     });
