@@ -92,7 +92,7 @@ describe('the waits of a producer or a group', () => {
   it('refer to the first partition that shows each cause', () => {
     assert.deepEqual(
       referToPartitions(
-        partitions.flatMap(({ waits }) => waits),
+        partitions.flatMap(({ waits }): LabWait[] => waits),
         partitions,
       ),
       {
