@@ -173,8 +173,9 @@ export async function checkVersions(
   try {
     await cluster.retry(() => cluster.refresh());
     const served = new Map<number, Map<number, string>>();
-    for (const id of brokerIds) {
-      const versions = await versionsOf(cluster, id);
+    const responses = await Promise.all(brokerIds.map((id) => versionsOf(cluster, id)));
+    for (const [index, id] of brokerIds.entries()) {
+      const versions = responses[index];
       if (versions !== undefined) served.set(id, versions);
     }
     return [compareVersions(served)];

@@ -28,6 +28,7 @@ export async function runWithDeadline(
   const net: Net = {
     listen: (options, accept) => env.net.listen(options, accept),
     resolve: (host) => env.net.resolve(host),
+    reverse: async (address) => env.net.reverse?.(address),
     hostname: () => env.net.hostname(),
     async connect(options) {
       const leftMs = Math.max(1, Math.ceil(endMs - env.clock.monotonicMs()));

@@ -1,5 +1,6 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   groupMetadataTopic,
   shareGroupStateTopic,
@@ -29,7 +30,9 @@ export async function checkInternalTopics(admin: Admin, source: number, brokers:
   const [described] = (await admin.describeConfigs([resource]).settled()).values();
   // A broker that does not return its config is reported by another check.
   if (described === undefined || described instanceof KafkaError) return [];
-  const topics = await admin.listTopics({ includeInternal: true });
+  // A list of all topics would not tell a missing topic from one that ACLs hide.
+  const names = INTERNAL_TOPICS.map(({ topic }) => topic);
+  const { topics, topicErrors } = await admin.cluster.retry(() => admin.cluster.askMetadata(names, false));
   return INTERNAL_TOPICS.flatMap(({ topic, key, users }): Finding[] => {
     if (topics.get(topic)?.partitions.some(({ leader }) => leader < 0)) {
       const message = `some ${users} have no coordinator, because ${topic} has offline partitions`;
@@ -41,10 +44,11 @@ export async function checkInternalTopics(admin: Admin, source: number, brokers:
     if (topics.has(topic) || Number(entry.value) <= brokers) return [];
     // Many small clusters never use transactions, and leave their settings at the defaults.
     const isNeeded = topic === groupMetadataTopic || !entry.isDefault;
+    const isHidden = topicErrors.get(topic) === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     return [
       {
         check: 'partitions',
-        verdict: isNeeded ? 'problem' : 'warning',
+        verdict: isNeeded && !isHidden ? 'problem' : 'warning',
         message: `${users} cannot be used: ${topic} needs ${entry.value} replicas, more than there are brokers`,
         remedy: `start more brokers, or set ${key}=${brokers}`,
       },

@@ -9,6 +9,16 @@ import { type Finding, shortList } from './finding.ts';
 
 /** A difference that lasts this long is not caused by a broker that starts or stops. */
 export const RECHECK_MS = 3000;
+/** Summed over all brokers. Reading every partition from every broker of a large cluster would exceed the timeouts. */
+const MAX_COMPARED_PARTITIONS = 100_000;
+
+/** What both rounds of a comparison share. */
+interface Scope {
+  /** The addresses that did not respond, which are not asked again. */
+  readonly failures: Map<string, KafkaError>;
+  /** The topics to compare, or null for all. */
+  topics: readonly string[] | null;
+}
 
 /** The metadata that one address returns. */
 interface View {
@@ -29,10 +39,11 @@ export async function metadataAt(
   env: Env,
   options: ClusterOptions,
   address: string,
+  topics: readonly string[] | null = [],
 ): Promise<ClusterMetadata | KafkaError> {
   const cluster = new Cluster(env, { ...options, bootstrapServers: address });
   try {
-    return await cluster.retry(() => cluster.askMetadata(null, false));
+    return await cluster.retry(() => cluster.askMetadata(topics, false));
   } catch (error) {
     if (error instanceof KafkaError) return error;
     throw error;
@@ -47,7 +58,8 @@ export async function compareMetadata(
   options: ClusterOptions,
 ): Promise<ComparedMetadata | KafkaError> {
   const failures = new Map<string, KafkaError>();
-  const first = await readViews(env, options, failures);
+  const scope: Scope = { failures, topics: null };
+  const first = await readViews(env, options, scope);
   const before = newestOf(first);
   const isSettled = ({ metadata }: View): boolean =>
     metadata.brokers.has(metadata.controllerId) && failures.size === 0;
@@ -56,7 +68,7 @@ export async function compareMetadata(
       return { ...(first[0] ?? before), stale: [] };
     await pause(env.timers, RECHECK_MS);
   }
-  const second = await readViews(env, options, failures, first);
+  const second = await readViews(env, options, scope, first);
   const newest = newestOf(second);
   if (before === undefined || newest === undefined)
     return new KafkaError('UNREACHABLE', [...failures.values()].map(({ message }) => message).join('; '));
@@ -74,20 +86,33 @@ export async function compareMetadata(
   return { ...newest, stale };
 }
 
-/** Skips the addresses in `failures`, and adds those that do not respond. */
+/** The topics that fit into a comparison, or null if all do. */
+export function comparedTopics({ brokers, topics }: ClusterMetadata): string[] | null {
+  const names: string[] = [];
+  let room = MAX_COMPARED_PARTITIONS / brokers.size;
+  for (const { name, partitions } of topics.values()) {
+    if (partitions.length > room) continue;
+    room -= partitions.length;
+    names.push(name);
+  }
+  return names.length < topics.size ? names : null;
+}
+
 async function readViews(
   env: Env,
   options: ClusterOptions,
-  failures: Map<string, KafkaError>,
+  scope: Scope,
   known: readonly View[] = [],
 ): Promise<View[]> {
+  const { failures } = scope;
   const responses = new Map<string, ClusterMetadata | undefined>();
   const read = async (address: string): Promise<void> => {
     if (responses.has(address) || failures.has(address)) return;
     responses.set(address, undefined);
-    const response = await metadataAt(env, options, address);
+    const response = await metadataAt(env, options, address, scope.topics);
     if (response instanceof KafkaError) return void failures.set(address, response);
     responses.set(address, response);
+    scope.topics ??= comparedTopics(response);
     await Promise.all([...response.brokers.values()].map(addressOf).map(read));
   };
   const bootstrap = clusterSettings(options).bootstrap.map(addressOf);
@@ -98,15 +123,19 @@ async function readViews(
   const brokers = own.flatMap(({ metadata }) => [...metadata.brokers.values()]);
   return own.map(({ address, metadata }) => {
     const id = brokers.find((broker) => addressOf(broker) === address)?.id;
-    return { address, id, metadata, entries: entriesOf(metadata) };
+    return { address, id, metadata, entries: entriesOf(metadata, scope.topics) };
   });
 }
 
 /** Omits the controller, because a KRaft broker reports a random one. */
-function entriesOf({ brokers, topics }: ClusterMetadata): Map<string, string> {
+function entriesOf(
+  { brokers, topics }: ClusterMetadata,
+  names: readonly string[] | null,
+): Map<string, string> {
   const entries = new Map([...brokers.keys()].map((id) => [`broker ${id}`, 'listed']));
-  for (const { name, partitions } of topics.values())
-    for (const { partition, leader } of partitions) entries.set(`${name}-${partition}`, `leader ${leader}`);
+  for (const name of names ?? topics.keys())
+    for (const { partition, leader } of topics.get(name)?.partitions ?? [])
+      entries.set(`${name}-${partition}`, `leader ${leader}`);
   return entries;
 }
 

@@ -36,7 +36,9 @@ export async function checkTransactions(admin: Admin, nowMs: number): Promise<Fi
       return [];
     const message = `broker ${one.leader}: a hanging transaction ${isCertain ? 'blocks' : 'may block'} read_committed consumers of ${placeOf(one)}`;
     const where = `--topic ${one.topic} --partition ${one.partition}`;
-    const remedy = `confirm it with kafka-transactions.sh find-hanging ${where}, and end it with abort ${where} --start-offset ${one.currentTransactionStartOffset}`;
+    // By default, that tool skips the transactions that were active in the last 15 minutes.
+    const anyAge = isCertain ? ' --max-transaction-timeout 0' : '';
+    const remedy = `confirm it with kafka-transactions.sh find-hanging ${where}${anyAge}, and end it with abort ${where} --start-offset ${one.currentTransactionStartOffset}`;
     return [{ check: 'partitions', verdict: isCertain ? 'problem' : 'warning', message, remedy }];
   });
 }

@@ -55,20 +55,20 @@ export async function compareWithZooKeeper(
   }
   const registered = (await client.getChildren('/brokers/ids')).map(Number).sort((a, b) => a - b);
   const missing = registered.filter((id) => !metadata.brokers.has(id));
+  // During Apache's migration to KRaft, neither the controller nor the migrated brokers are registered.
+  const isKraft = Number(await json(client, '/controller', 'kraftControllerEpoch')) >= 0;
   const stale = [...metadata.brokers.keys()].filter((id) => !registered.includes(id));
-  for (const id of stale) {
+  for (const id of isKraft ? [] : stale) {
     const message = `broker ${id} is not registered in ZooKeeper, but clients still get metadata that lists it`;
     const remedy = 'restore its connection to ZooKeeper. If it has stopped, check the log of the controller';
     findings.push({ check: 'brokers', verdict: 'problem', message, remedy });
   }
-  if (missing.length > 0) {
+  if (missing.length > 0 || (isKraft && stale.length > 0)) {
     const message = `ZooKeeper has brokers ${registered.join(', ')}, metadata has ${[...metadata.brokers.keys()].join(', ')}`;
     const remedy = 'brokers may be starting: retry, then check their listeners and the log of the controller';
     findings.push({ check: 'brokers', verdict: 'warning', message, remedy });
   }
   const controller = await json(client, '/controller', 'brokerid');
-  // During Apache's migration to KRaft, the controller is not a broker.
-  const isKraft = Number(await json(client, '/controller', 'kraftControllerEpoch')) >= 0;
   if (!isKraft && !registered.includes(Number(controller))) {
     const holder =
       controller === undefined ? 'no broker' : `broker ${String(controller)}, which is not registered`;

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runWithDeadline } from '../../../src/cli/doctor/deadline.ts';
 import { diagnose } from '../../../src/cli/doctor/diagnose.ts';
 import { type Finding, isProblem } from '../../../src/cli/doctor/finding.ts';
+import { comparedTopics } from '../../../src/cli/doctor/metadata.ts';
+import type { ClusterMetadata } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { type ClusterLayout, DoctorCluster, ZOOKEEPER } from '../../support/doctor/cluster.ts';
 import { OUTAGES } from '../../support/doctor/outages.ts';
@@ -149,3 +152,50 @@ it('doctor reports its findings so far at the deadline', () =>
       'the checks of the brokers did not finish within 17 s',
     );
   }));
+
+it('doctor reports no problem about an offsets topic that ACLs hide', () =>
+  run(
+    {
+      brokers: 1,
+      settings: {
+        'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+        'allow.everyone.if.no.acl.found': 'true',
+        'offsets.topic.replication.factor': '3',
+      },
+    },
+    async (cluster) => {
+      await cluster.createTopic('__consumer_offsets', [[1]]);
+      await cluster.admin().createAcls([
+        {
+          resourceType: 'TOPIC',
+          resourceName: '__',
+          patternType: 'PREFIXED',
+          principal: 'User:operator',
+          host: '*',
+          operation: 'ALL',
+          permissionType: 'ALLOW',
+        },
+      ]);
+      await cluster.sim.advance(500);
+      assert.deepEqual(
+        (await cluster.metadata(1)).topics.map(({ name }) => name),
+        ['orders'],
+      );
+      assert.deepEqual((await doctor(cluster)).filter(isProblem), []);
+    },
+  ));
+
+it('doctor compares only some topics of a large cluster', () => {
+  const topics = new Map(['a', 'b', 'c'].map((name) => [name, { name, partitions: { length: 1000 } }]));
+  const withBrokers = (size: number) =>
+    comparedTopics({ brokers: { size }, topics } as unknown as ClusterMetadata);
+  assert.deepEqual([0, 3, 50].map(withBrokers), [null, null, ['a', 'b']]);
+});
+
+it("doctor keeps the reverse lookups that verify the names in ZooKeeper's certificates", async () => {
+  const { env } = new DoctorCluster({}).sim.host('doctor');
+  const net = { ...env.net, reverse: async () => 'zk1' };
+  await runWithDeadline({ ...env, net }, 1000, async (limited) => {
+    assert.equal(await limited.net.reverse?.('127.0.0.1'), 'zk1');
+  });
+});
