@@ -107,7 +107,7 @@ async function clustersOf({
   const { logIn, shakeHands } = zookeeper?.security ?? {};
   const isSecured = protocol !== 'PLAINTEXT' || logIn !== undefined || shakeHands !== undefined;
   if (zookeeper !== undefined && properties.get('bootstrap.servers') === '') {
-    const brokers = await registeredBrokers(env, zookeeper, protocol);
+    const brokers = await registeredBrokers({ ...env, waitLog: output }, zookeeper, protocol);
     if (brokers.length === 0) {
       output.remark(`No broker with ${protocol} is registered in ${connectString}: only ZooKeeper is shown.`);
       return { zookeeper, schemaRegistry, isSecured };

@@ -85,7 +85,7 @@ async function run(
       }
     },
   };
-  const user = asServersUser(env, request);
+  const user = asServersUser({ ...env, waitLog: output }, request);
   const result = await migrate(user.env, request).finally(() => line.erase());
   report(output, request, { ...result, findings: [...user.findings, ...result.findings] });
   return result.outcome === 'refused' || result.outcome === 'interrupted' ? EXIT.failed : EXIT.ok;
