@@ -8,6 +8,7 @@ import { onStopSignal } from '../../../src/env/node/hangup.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { builtPath } from '../../support/built.ts';
+import { useExperimental } from '../../support/experimental.ts';
 
 /** Runs a program in a terminal, and closes that at its first output. Resolves to the program's exit code. */
 async function closeTerminalOf(t: TestContext, program: string): Promise<string> {
@@ -59,7 +60,7 @@ describe('a terminal that closes', { skip: process.platform !== 'linux' && 'need
 
 describe('a signal during a shutdown', () => {
   function stopping(t: TestContext) {
-    t.mock.timers.enable({ apis: ['setTimeout'] });
+    useExperimental(() => t.mock.timers.enable({ apis: ['setTimeout'] }));
     t.mock.method(console, 'error', () => undefined);
     const forced: string[] = [];
     t.after(

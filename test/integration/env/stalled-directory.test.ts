@@ -9,6 +9,7 @@ import { writeAsync } from '../../../src/env/off-thread.ts';
 import { replaceFileAsync } from '../../../src/storage/replace-file.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { useExperimental } from '../../support/experimental.ts';
 import { testBatch } from '../../support/kafka/log-batches.ts';
 import { loadedManager, logEnv } from '../../support/kafka/log-env.ts';
 import { turnsUntil } from '../../support/settle.ts';
@@ -172,7 +173,7 @@ describe('a directory whose disk has stalled', () => {
     const utimes = mock.fn(() => new Promise(() => undefined));
     mock.method(fs.promises, 'open', async () => ({ utimes }));
     syncBuiltinESMExports();
-    test.mock.timers.enable({ apis: ['setInterval'] });
+    useExperimental(() => test.mock.timers.enable({ apis: ['setInterval'] }));
     const lock = disk.lock(workspace.path);
     const text = () => String(disk.readFile(join(workspace.path, '.lock')));
     const before = text();

@@ -3,6 +3,7 @@ import { after, before, beforeEach, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createProducer } from '../../../src/clients/kafka/index.ts';
 import { KafkaContainer, startCluster, useCluster } from '../../../src/testkit/index.ts';
+import { useExperimental } from '../../support/experimental.ts';
 
 const hooks = { before, beforeEach, after };
 const AT_ONCE = { within: 0 };
@@ -194,7 +195,9 @@ describe('a cluster for tests', () => {
   });
 
   it('is not reset for a subtest, and continues under fake timers', async (t) => {
-    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] });
+    useExperimental(() =>
+      t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate', 'Date'] }),
+    );
     await orders.produce('a');
     await t.test('subtest', () => orders.shouldHave(1, AT_ONCE).then(() => undefined));
     await cluster.reset();

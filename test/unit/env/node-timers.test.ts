@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { nodeTimers } from '../../../src/env/node/node-timers.ts';
+import { useExperimental } from '../../support/experimental.ts';
 
 it('a real timer does not come before the monotonic clock says so, and can be cancelled until then', (test) => {
   let nowMs = 0.9;
   test.mock.method(performance, 'now', () => nowMs);
-  test.mock.timers.enable({ apis: ['setTimeout'] });
+  useExperimental(() => test.mock.timers.enable({ apis: ['setTimeout'] }));
   const came: string[] = [];
   nodeTimers.after(10, () => came.push('kept'));
   const cancelled = nodeTimers.after(10, () => came.push('cancelled'));
