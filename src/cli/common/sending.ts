@@ -3,6 +3,10 @@ import { unlessAborted } from '../../base/abort.ts';
 /** Time allowed for in-flight records after a command is interrupted. */
 const CLOSE_TIMEOUT_MS = 2000;
 
+/** Explains INVALID_REPLICATION_FACTOR, which a producer gets only from automatic topic creation. */
+export const AUTO_CREATION_REMEDY =
+  'the topic cannot be created automatically: start more brokers, lower their default.replication.factor, or create the topic with fewer replicas';
+
 /** The producer methods used here. */
 interface Closeable {
   flush(): Promise<void>;

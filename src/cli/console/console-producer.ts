@@ -1,3 +1,4 @@
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
@@ -5,7 +6,7 @@ import type { ProducerRecord } from '../../clients/kafka/producer/state/producer
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { ByteLines } from '../common/byte-lines.ts';
 import { keyValueArgs } from '../common/overrides.ts';
-import { closeProducer, orAborted } from '../common/sending.ts';
+import { AUTO_CREATION_REMEDY, closeProducer, orAborted } from '../common/sending.ts';
 import { streamsOf, type ToolEnv } from '../common/tool-env.ts';
 import { JavaError } from '../java/java-error.ts';
 import { asExecutionError, asRecordsError } from '../java/kafka-failure.ts';
@@ -86,7 +87,7 @@ export async function runConsoleProducer(
   const { signal } = interrupted;
   try {
     const reader = createReader(env, options);
-    await sendLines(env, producer, { isSync: options.has('sync'), signal }, (line) => {
+    await sendLines(warned, producer, { isSync: options.has('sync'), signal }, (line) => {
       const { key, value, headers } = reader.read(line);
       const record: ConsoleRecord = { topic, key, value };
       return headers.length === 0
@@ -110,11 +111,21 @@ async function sendLines(
   const prompt = () => {
     if (isInteractive) streams.write('>');
   };
+  let hasExplained = false;
+  const explain = (error: unknown): void => {
+    if (hasExplained || !isKafkaError(error, 'INVALID_REPLICATION_FACTOR')) return;
+    hasExplained = true;
+    env.waitLog?.warn(AUTO_CREATION_REMEDY);
+  };
   const send = async (line: string): Promise<void> => {
     const record = recordOf(line);
     const sent = producer.send(record);
-    if (isSync) await orAborted(inTime(sent), signal);
-    else sent.catch((error: unknown) => logSendFailure(env, record, error));
+    if (isSync) await orAborted(inTime(sent, explain), signal);
+    else
+      sent.catch((error: unknown) => {
+        explain(error);
+        logSendFailure(env, record, error);
+      });
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
     prompt();
   };
@@ -127,10 +138,11 @@ async function sendLines(
 }
 
 /** Awaits a send and wraps its error like Java's `Future.get`. */
-async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
+async function inTime(sent: Promise<RecordMetadata>, explain: (error: unknown) => void): Promise<void> {
   try {
     await sent;
   } catch (error) {
+    explain(error);
     throw asExecutionError(asRecordsError(error));
   }
 }

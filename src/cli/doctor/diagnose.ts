@@ -8,6 +8,7 @@ import { ZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts'
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import type { Env } from '../../env/env.ts';
 import { checkAddresses } from './addresses.ts';
+import { checkAutoCreation } from './auto-creation.ts';
 import {
   checkBrokers,
   checkController,
@@ -143,6 +144,7 @@ async function examineKafka(
     findings.push(...(await checkPartitions(admin, brokerIds)));
     findings.push(...(await checkInternalTopics(admin, source, brokerIds.length)));
     if (!areUsable) return;
+    findings.push(...(await checkAutoCreation(admin, source, brokerIds.length)));
     findings.push(...(await checkDeletions(admin)));
     findings.push(...(await checkTimestamps(admin, env.clock.nowMs())));
     findings.push(...(await checkGroups(admin)));

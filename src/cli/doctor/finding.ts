@@ -22,12 +22,25 @@ export interface Finding {
   readonly message: string;
   /** The suggested fix. */
   readonly remedy?: string;
+  /** A feature that clients cannot use, such as `transactions`. The summary names it even if there is no problem. */
+  readonly unusable?: string;
 }
 
 export const VERDICTS: readonly Verdict[] = ['ok', 'unknown', 'warning', 'problem'];
 
 export function isProblem({ verdict }: Finding): boolean {
   return verdict === 'problem';
+}
+
+/** The last line of the report. */
+export function summaryOf(findings: readonly Finding[]): string {
+  const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;
+  const problems = findings.filter(isProblem).length;
+  const warnings = findings.filter(({ verdict }) => verdict === 'warning').length;
+  const suffix = warnings > 0 ? `, ${counted(warnings, 'warning')}` : '';
+  if (problems > 0) return counted(problems, 'problem') + suffix;
+  const features = findings.flatMap(({ unusable }) => unusable ?? []);
+  return (features.length > 0 ? `${features.join(' and ')} cannot be used` : 'nothing is wrong') + suffix;
 }
 
 /** Joins up to `limit` items and counts the rest. */

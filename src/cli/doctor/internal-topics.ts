@@ -51,6 +51,8 @@ export async function checkInternalTopics(admin: Admin, source: number, brokers:
         verdict: isNeeded && !isHidden ? 'problem' : 'warning',
         message: `${users} cannot be used: ${topic} needs ${entry.value} replicas, more than there are brokers`,
         remedy: `start more brokers, or set ${key}=${brokers}`,
+        // A hidden topic may exist.
+        ...(isHidden ? {} : { unusable: users }),
       },
     ];
   });

@@ -3,7 +3,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { findLowSpace } from '../../clients/kafka/admin/low-space.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Finding } from './finding.ts';
-import { minIsrOfTopics } from './partitions.ts';
+import { effectiveMinIsr, minIsrOfTopics } from './partitions.ts';
 
 /** Reports offline log directories. One that held no replica is only a warning. */
 export async function checkLogDirectories(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
@@ -46,7 +46,8 @@ async function findRefusingBrokers(admin: Admin, brokerIds: readonly number[]): 
   const minIsr = await minIsrOfTopics(admin, topics);
   return topics.flatMap(({ name, partitions }) =>
     partitions.flatMap(({ isr, replicas }) => {
-      if (isr.length < (minIsr.get(name) ?? 1)) return replicas.filter((id) => full.includes(id));
+      if (isr.length < effectiveMinIsr(minIsr.get(name), replicas))
+        return replicas.filter((id) => full.includes(id));
       return isr.every((id) => full.includes(id)) ? isr : [];
     }),
   );

@@ -31,7 +31,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     for (const partition of topic.partitions) {
       count++;
       // List each partition once, under its worst problem.
-      const worst = problemOf(partition, minIsr.get(topic.name) ?? 1).at(-1);
+      const worst = problemOf(partition, effectiveMinIsr(minIsr.get(topic.name), partition.replicas)).at(-1);
       if (worst === undefined) continue;
       const name = `${topic.name}-${partition.partition}`;
       troubled.set(worst, [...(troubled.get(worst) ?? []), name]);
@@ -55,6 +55,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     ...waitingFindings(await findWaitingPartitions(admin, topics)),
     ...laggingFollowers(topics, minIsr, brokerIds),
     ...findings,
+    ...excessiveMinIsr(topics, minIsr),
     ...fragileTopics(topics, minIsr, brokerIds.length),
   ];
 }
@@ -110,6 +111,33 @@ function laggingFollowers(
     message,
     remedy,
   }));
+}
+
+/** A broker caps `min.insync.replicas` at the partition's number of replicas. */
+export function effectiveMinIsr(configured: number | undefined, replicas: readonly number[]): number {
+  return Math.min(configured ?? 1, replicas.length);
+}
+
+/** Warns of topics whose `min.insync.replicas` exceeds their number of replicas. */
+function excessiveMinIsr(
+  topics: readonly TopicDescription[],
+  minIsr: ReadonlyMap<string, number>,
+): Finding[] {
+  const names = topics
+    .filter(({ name, partitions }) =>
+      partitions.some(({ replicas }) => replicas.length < (minIsr.get(name) ?? 1)),
+    )
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  return [
+    {
+      check: 'partitions',
+      verdict: 'warning',
+      message: `${names.length} topics have fewer replicas than min.insync.replicas: ${shortList(names)}`,
+      remedy:
+        'raise their replication factor, or lower min.insync.replicas: Streamkeeper and Apache Kafka 3.9 accept acks=all with the replicas that exist, but older Apache brokers may refuse it',
+    },
+  ];
 }
 
 export async function minIsrOfTopics(

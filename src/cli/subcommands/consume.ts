@@ -1,5 +1,6 @@
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { topicOf } from '../../clients/kafka/cluster/wait-causes.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import { readUntil } from '../../clients/kafka/consumer/read-until.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
@@ -32,7 +33,7 @@ import { decodedRecordJson, RecordDecoder } from './record-decoder.ts';
 import { recordFormat } from './record-format.ts';
 import { type Begin, isAfter, parseBegin, parseUntil } from './record-range.ts';
 import type { RegistryClientFlags } from './registry-address.ts';
-import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
+import { EXIT, failureText, type SubcommandContext, UsageError } from './subcommand.ts';
 
 /** How often a group member checks for a rebalance while it waits for the reader of its output. */
 const REBALANCE_CHECK_MS = 250;
@@ -149,10 +150,16 @@ async function chosenBy(
     : (await import('./chosen-formats.ts')).decoderOfFlag(env.disk, flag, text);
 }
 
-/** Improves the error for a share group id, which brokers reject with ambiguous error codes. */
+/** Improves the errors for a mistyped topic and for a share group id, which brokers reject with ambiguous error codes. */
 async function explained(context: Context, error: unknown): Promise<unknown> {
   const { flags, signal } = context;
-  if (flags.group === undefined || !(error instanceof KafkaError)) return error;
+  if (!(error instanceof KafkaError)) return error;
+  const topic = error instanceof BrokerError ? topicOf(error) : undefined;
+  if (topic !== undefined && error.code === 'UNKNOWN_TOPIC_OR_PARTITION') {
+    const similar = (await missingTopics(context, [topic])).get(topic) ?? '';
+    return new KafkaError(error.code, failureText(error) + similar, { cause: error });
+  }
+  if (flags.group === undefined) return error;
   if (!isKafkaError(error, 'INCONSISTENT_GROUP_PROTOCOL') && !isKafkaError(error, 'GROUP_ID_NOT_FOUND'))
     return error;
   await using admin = connectAdmin(context, { isSecond: true });

@@ -6,7 +6,7 @@ import type { TopicDescription } from '../../clients/kafka/admin/topic-descripti
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { itemError } from './items.ts';
-import { LOOKUP_TIMEOUT_MS } from './notices.ts';
+import { LOOKUP_TIMEOUT_MS, missingTopics } from './notices.ts';
 import type { Output } from './output.ts';
 import { EXIT, type SubcommandContext } from './subcommand.ts';
 import { byName, internalMark } from './topic.ts';
@@ -35,13 +35,18 @@ export async function describeTopics(context: SubcommandContext<DescribeFlags>):
     const error = itemError(outcome);
     return error === null ? [] : [{ name, error }];
   });
+  const unknown = errors
+    .filter(({ error }) => error.code === 'UNKNOWN_TOPIC_OR_PARTITION')
+    .map(({ name }) => name);
+  const similar = unknown.length === 0 || output.json ? undefined : await missingTopics(context, unknown);
   output.result({ topics: shown, errors }, () => {
     const wanted = shown.filter(({ partitions }) => flags.only === undefined || partitions.length > 0);
     for (const [index, topic] of wanted.entries()) {
       if (index > 0) output.line();
       print(output, topic);
     }
-    for (const { error } of errors) output.error(error.code, error.message);
+    for (const { name, error } of errors)
+      output.error(error.code, error.message + (similar?.get(name) ?? ''));
   });
   return errors.length > 0 ? EXIT.failed : EXIT.ok;
 }

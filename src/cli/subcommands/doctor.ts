@@ -1,7 +1,7 @@
 import { parseAdminConfig } from '../../clients/kafka/node-config.ts';
 import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { diagnose } from '../doctor/diagnose.ts';
-import { type Finding, VERDICTS, type Verdict } from '../doctor/finding.ts';
+import { type Finding, summaryOf, VERDICTS, type Verdict } from '../doctor/finding.ts';
 import { checkPlatform } from '../doctor/platform.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
 import { type ConnectionFlags, clientProperties, printConfigNotes } from './connection.ts';
@@ -56,10 +56,7 @@ function report({ output }: Context, findings: readonly Finding[]): number {
       output.line(`${output.style(colour, sign.padEnd(8))} ${check.padEnd(10)} ${message}`);
       if (remedy !== undefined) output.line(`${' '.repeat(20)}-> ${remedy}`);
     }
-    const warnings = count('warning');
-    const counted = (number: number, what: string) => `${number} ${what}${number === 1 ? '' : 's'}`;
-    const summary = ok ? 'nothing is wrong' : counted(count('problem'), 'problem');
-    output.line(`\n${summary}${warnings > 0 ? `, ${counted(warnings, 'warning')}` : ''}`);
+    output.line(`\n${summaryOf(findings)}`);
   });
   return ok ? EXIT.ok : EXIT.failed;
 }

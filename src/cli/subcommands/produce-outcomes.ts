@@ -1,7 +1,9 @@
 import { RESERVE_SETTING } from '../../base/disk-reserve.ts';
+import { TOO_FEW_REPLICAS } from '../../clients/kafka/cluster/wait-causes.ts';
 import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
+import { AUTO_CREATION_REMEDY } from '../common/sending.ts';
 import type { Output } from './output.ts';
 
 const STALL_CHECK_MS = 250;
@@ -51,19 +53,22 @@ export class ProduceOutcomes {
    * Warns once of each refusal that needs an operator, and returns whether it has warned now. Other retries, as after a
    * leader change, are routine.
    */
-  retry({ code, message, partition }: BrokerError): boolean {
+  retry({ code, message, partition, subject }: BrokerError): boolean {
     // A full leader that may hand over responds as after a leader change, but gives its reason.
     const isOfDisk = code === 'KAFKA_STORAGE_ERROR' || message.includes(RESERVE_SETTING);
     if (!isOfDisk && !code.startsWith('NOT_ENOUGH_REPLICAS')) return false;
     this.refusals.set(partition, message);
     if (this.warnedCodes.has(code)) return false;
-    this.output.warn(`${message}. Retrying`);
+    const text = isOfDisk ? message : `${subject}: ${TOO_FEW_REPLICAS} (${code})`;
+    this.output.warn(`${text}. Retrying`);
     this.warnedCodes.add(code);
     return true;
   }
 
   /** A suffix for an error that does not have the broker's reason. */
   causeOf(error: unknown): string {
+    if (error instanceof BrokerError && error.code === 'INVALID_REPLICATION_FACTOR')
+      return `; ${AUTO_CREATION_REMEDY}`;
     const [reason] = this.refusals.values();
     if (reason === undefined || error instanceof BrokerError || !isUncertain(error)) return '';
     return `; retried after ${reason}`;

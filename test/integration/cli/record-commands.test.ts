@@ -130,6 +130,22 @@ describe('the commands for records', () => {
     assert.equal(stderr.match(/--timeout limits only/g)?.length, 1);
   });
 
+  it('produce names the setting behind NOT_ENOUGH_REPLICAS', async () => {
+    cluster.faults.on({ api: 'Produce', topic: 'full' }).error('NOT_ENOUGH_REPLICAS').once();
+    assert.match((await run('produce full a')).stderr, /min\.insync\.replicas: start its other brokers/);
+  });
+
+  it('the producer commands name the setting behind INVALID_REPLICATION_FACTOR', async () => {
+    cluster.faults.on({ api: 'Metadata', topic: 'wide' }).error('INVALID_REPLICATION_FACTOR');
+    assert.match((await run('produce wide a')).stderr, /lower their default\.replication\.factor/);
+    for (const mode of [[], ['--sync']]) {
+      const args = ['--bootstrap-server', cluster.bootstrapServers, '--topic', 'wide', ...mode];
+      const { stderr } = await runScript(launcher('kafka-console-producer.sh'), args, { input: 'a\nb\n' });
+      assert.equal(stderr.match(/default\.replication\.factor/g)?.length, 1, stderr);
+      assert.match(stderr, /InvalidReplicationFactorException/);
+    }
+  });
+
   it('produce --import names the cause and the lines that may have been written after SIGTERM', async () => {
     cluster.faults.on({ api: 'Produce', topic: 'stopped', partition: 1 }).error('KAFKA_STORAGE_ERROR');
     const args = ['produce', 'stopped', '--keep-partitions', '-b', cluster.bootstrapServers];

@@ -64,6 +64,14 @@ describe('commands do not guess', () => {
     assert.match(topic.stderr, /topic ordres did not exist, and was created. Did you mean orders\?/);
   });
 
+  it('consume and topic describe suggest a similar name for a missing topic', async () => {
+    for (const command of [['consume'], ['topic', 'describe']]) {
+      const { code, stderr } = await run(...command, 'paymnets');
+      assert.equal(code, 1);
+      assert.match(stderr, /there is no topic paymnets .*Did you mean payments\?/);
+    }
+  });
+
   it('consume --group starts at --offset, and warns where a committed offset takes precedence', async () => {
     const read = (group: string, where: string) =>
       run('consume', 'orders', '-g', group, '-o', where, '-n', '1');

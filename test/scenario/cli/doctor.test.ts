@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runWithDeadline } from '../../../src/cli/doctor/deadline.ts';
 import { diagnose } from '../../../src/cli/doctor/diagnose.ts';
-import { type Finding, isProblem } from '../../../src/cli/doctor/finding.ts';
+import { type Finding, isProblem, summaryOf } from '../../../src/cli/doctor/finding.ts';
 import { comparedTopics } from '../../../src/cli/doctor/metadata.ts';
 import type { ClusterMetadata } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
@@ -140,6 +140,26 @@ it('doctor creates no internal topic, and only warns if the default transaction 
       findings.find(({ verdict }) => verdict === 'warning')?.message ?? '',
       /^transactions cannot be used/,
     );
+    assert.equal(summaryOf(findings), 'transactions cannot be used, 1 warning');
+  }));
+
+for (const [enabled, summary] of [
+  ['true', 'automatic topic creation cannot be used, 1 warning'],
+  ['false', 'nothing is wrong'],
+] as const) {
+  const settings = { 'default.replication.factor': '4', 'auto.create.topics.enable': enabled };
+  it(`doctor warns of a high default.replication.factor only with auto-creation (${enabled})`, () =>
+    run({ settings }, async (cluster) => {
+      assert.equal(summaryOf(await doctor(cluster)), summary);
+    }));
+}
+
+it('doctor only warns of a topic with fewer replicas than min.insync.replicas', () =>
+  run({ replicas: [[1]], settings: { 'min.insync.replicas': '2' } }, async (cluster) => {
+    assert.ok(await cluster.clientsWork());
+    const findings = await doctor(cluster);
+    assert.deepEqual(findings.filter(isProblem), []);
+    assert.ok(findings.some(({ message }) => message.endsWith('than min.insync.replicas: orders')));
   }));
 
 it('doctor reports its findings so far at the deadline', () =>

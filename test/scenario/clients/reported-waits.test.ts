@@ -260,6 +260,20 @@ describe('a command', () => {
     for (const client of [lister, creator]) client.expect(/is available now/);
   });
 
+  scenario('names advertised.listeners if an advertised address is unreachable', 0, async (cluster) => {
+    await cluster.startBroker(1, {
+      listeners: 'OUTSIDE://broker-1:9092,INSIDE://broker-1:9093',
+      'advertised.listeners': 'OUTSIDE://broker-1:9999,INSIDE://broker-1:9093',
+      'listener.security.protocol.map': 'OUTSIDE:PLAINTEXT,INSIDE:PLAINTEXT',
+      'inter.broker.listener.name': 'INSIDE',
+    });
+    const client = new Client(cluster);
+    const ended = Promise.allSettled([client.run(kafkaTopics, `${SERVER} --create --topic orders`)]);
+    await cluster.sim.advance(SILENCE_MS);
+    client.expect(/9999\) could not be established/, /9999 is unavailable .*advertised\.listeners/);
+    await ended;
+  });
+
   scenario('reports a stopped broker once, and its return', 1, async (cluster) => {
     await cluster.stop(1);
     const client = new Client(cluster);

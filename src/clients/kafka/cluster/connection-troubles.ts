@@ -88,7 +88,13 @@ export class ConnectionTroubles {
     const explained = isSuspect ? withListenerAdvice(error, nodeId) : error;
     if (error.retriable && (this.counts.get(address) ?? 0) >= reportedAfter(error))
       this.outages.alreadyLogged(brokerAt(address));
-    if (this.ownerReports && error.kind === 'unreachable' && attempts === UNREACHABLE_REPORTED_AT)
+    // A command's own warning lacks the advice on advertised.listeners, so it does not replace that one.
+    if (
+      this.ownerReports &&
+      !isSuspect &&
+      error.kind === 'unreachable' &&
+      attempts === UNREACHABLE_REPORTED_AT
+    )
       this.outages.alreadyLogged(brokerAt(address));
     this.stalled.delete(address);
     this.noteFailure(address, explained, nodeId === undefined);
@@ -97,7 +103,7 @@ export class ConnectionTroubles {
 
   pendingAttempt(address: string, attempt: object): Pending {
     const cause =
-      'no response to a new connection: check the address, firewalls, and whether the broker is frozen';
+      'no response to a new connection: check the address, advertised.listeners, firewalls, and whether the broker is frozen';
     return { id: attempt, stalled: () => this.outages?.failed(brokerAt(address), cause, FIRST_WARNING_MS) };
   }
 

@@ -7,7 +7,7 @@ export const CONTROLLER = 'The controller';
 export const NO_CONTROLLER =
   'no broker is known to be the controller: check that ZooKeeper has a quorum, and that the brokers reach it and each other';
 
-const TOO_FEW_REPLICAS =
+export const TOO_FEW_REPLICAS =
   'the partition has fewer in-sync replicas than min.insync.replicas: start its other brokers, and check their disks';
 const STALE_METADATA = 'the brokers disagree about the metadata: run streamkeeper doctor';
 
