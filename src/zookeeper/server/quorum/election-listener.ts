@@ -40,9 +40,9 @@ const BIND_PAUSE_MS = 1000;
 const MAX_UNIDENTIFIED = 64;
 
 /** The remedy if a port cannot be bound because the server's own name does not resolve. */
-export function unresolvedNameRemedy(error: unknown): string | undefined {
+export function unresolvedNameRemedy(error: unknown, alternative: string): string | undefined {
   if (!/ENOTFOUND|EAI_/.test(errorMessage(error))) return undefined;
-  return 'The name does not resolve: correct it, add it to DNS or the hosts file, or set quorumListenOnAllIPs=true to listen on every address';
+  return `The name does not resolve: correct it, or add it to DNS or the hosts file. ${alternative} quorumListenOnAllIPs=true to listen on every address`;
 }
 
 /** The election port cannot be bound. */
@@ -52,8 +52,9 @@ export class ElectionPortError extends Error {
   constructor({ host, port }: BindAddress, cause: unknown) {
     const reason = errorMessage(cause);
     const remedy =
-      unresolvedNameRemedy(cause)?.concat(
-        '. If it resolves only after the start, set electionPortBindRetry=0 to keep trying',
+      unresolvedNameRemedy(
+        cause,
+        'If it resolves only after the start, set electionPortBindRetry=0 to keep trying, or',
       ) ?? 'Check that the number in myid is correct, and that no other server uses it';
     super(
       `cannot listen for elections on ${host ?? '*'}:${port}, the address in this server's server.N line: ${reason}. ${remedy}`,

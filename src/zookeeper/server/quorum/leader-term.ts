@@ -129,7 +129,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
       },
       (error: unknown) => {
         const remedy =
-          unresolvedNameRemedy(error) ?? 'Free the quorum port of this server, or give it another';
+          unresolvedNameRemedy(error, 'Or set') ?? 'Free the quorum port of this server, or give it another';
         env.log.error(`cannot listen for learners. ${remedy}`, {
           error: String(error),
         });
