@@ -8,7 +8,9 @@ import { REMOVED, type Redirected } from './imports.ts';
 import type { Result } from './reporter.ts';
 
 const COMPILER = repositoryPath('node_modules/typescript/bin/tsc');
-const FROM_TODAY = ['package.json', 'node_modules', 'dist/src', 'dist/bundle', 'dist/page', 'dist/alias'];
+const LINKED = ['node_modules', 'dist/src'];
+/** Tests copy and pack these, which fails for a link. */
+const COPIED = ['package.json', 'bin', 'dist/bundle', 'dist/page', 'dist/alias'];
 const TIMEOUT_MS = 600_000;
 
 /**
@@ -42,13 +44,14 @@ export function replaceProduct(root: string, files: readonly Redirected[], decla
     mkdirSync(dirname(output), { recursive: true });
     writeFileSync(output, code);
   }
-  for (const name of ['src', ...FROM_TODAY]) {
+  for (const name of ['src', ...LINKED]) {
     rmSync(join(root, name), { recursive: true, force: true });
     symlinkSync(name === 'src' ? declarations : repositoryPath(name), join(root, name));
   }
-  // A test copies this folder, which fails for a link.
-  rmSync(join(root, 'bin'), { recursive: true });
-  cpSync(repositoryPath('bin'), join(root, 'bin'), { recursive: true });
+  for (const name of COPIED) {
+    rmSync(join(root, name), { recursive: true, force: true });
+    cpSync(repositoryPath(name), join(root, name), { recursive: true });
+  }
 }
 
 /** Checks the types of test files and their helpers. Returns the errors, each named by its source line. */
