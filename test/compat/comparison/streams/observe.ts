@@ -35,12 +35,15 @@ type Sequences = Map<unknown, unknown[]>;
 
 interface Outcome {
   readonly sequences: Sequences;
+  /** Replaces the count of the records in `sequences`. */
+  readonly counted?: number;
   readonly late: number;
   readonly delayMs?: number;
   readonly stallMs?: number;
 }
 
 const HOUR_MS = 3_600_000;
+const CLOSING_GAP_MS = 60_000;
 const LIVE_GAP_MS = 4;
 const SETTLE_MS = 1300;
 
@@ -147,6 +150,20 @@ async function runInstance(
   await sim.advance(SETTLE_MS);
   await caughtUp();
   const { late } = app.metrics();
+  const delayMs = Math.max(0, Math.round(lastResultMs - writtenMs));
+  let outcome: Outcome = { sequences: structuredClone(sequences), late, delayMs, ...stall };
+  if (open !== undefined && shape.operator.samples !== true) {
+    // As in Kafka Streams, the order of arrival decides when a join next looks for unmatched records. Only after
+    // later input has closed the last windows does a missing record mean that it was dropped.
+    const timestamp = Math.max(...input.map((record) => record.timestamp)) + CLOSING_GAP_MS;
+    const closing = records.map((record) => ({ ...record, timestamp, value: `${record.key}@${timestamp}` }));
+    await producer.sendMany(closing);
+    await sim.advance(SETTLE_MS);
+    await caughtUp();
+    const counted = recordsIn([...sequences.values()].flat().map(String));
+    counted.delete(`@${timestamp}`);
+    outcome = { ...outcome, counted: counted.size };
+  }
   host.kill();
-  return { sequences, late, delayMs: Math.max(0, Math.round(lastResultMs - writtenMs)), ...stall };
+  return outcome;
 }
