@@ -10,6 +10,7 @@ const COMMITS = {
   5: '1d7b80a0',
   6: '12f25f8e',
   7: 'd90167d2',
+  8: '332bdb83',
 } as const;
 
 export type Release = keyof typeof COMMITS;

@@ -38,6 +38,7 @@ const QUICK = [
   '6/docs/testing/secured-applications.md',
   '7/docs/clients/zookeeper-recipes.md',
   '7/docs/reference/cli.md',
+  '8/docs/clients/transactions.md',
 ];
 
 function quickSelection(examples: readonly Example[]): Example[] {
