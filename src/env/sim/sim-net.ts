@@ -135,7 +135,7 @@ class ConnectAttempt {
     this.promise = promise;
   }
 
-  begin(lookup: Promise<unknown> | undefined): void {
+  begin(lookup: Promise<string[]> | undefined): void {
     const { host, port, timeoutMs = DEFAULT_CONNECT_TIMEOUT_MS } = this.options;
     const target = isLoopback(host) ? this.process.host : this.network.findHost(host);
     const label = `connect ${host}:${port}`;
@@ -147,7 +147,11 @@ class ConnectAttempt {
     if (lookup === undefined) this.sendSyn(target);
     else
       lookup.then(
-        () => this.sendSyn(target),
+        (addresses) => {
+          // Packets to a host's previous address are dropped.
+          if (isLoopback(host) || addresses.includes(target.address)) this.sendSyn(target);
+          else this.isResolved = true;
+        },
         ({ code }: FileSystemError) => this.fail(code),
       );
   }

@@ -79,3 +79,31 @@ scenario('a leader that cannot resolve its own name says so', async (zk, leader)
   assert.match(texts, /cannot listen for learners\. The name does not resolve/);
   assert.doesNotMatch(texts, /Free the quorum port/);
 });
+
+scenario(
+  'a follower reaches a leader whose previous address drops packets, although lookups are slow',
+  async (zk, leader, followers) => {
+    zk.sim.network.dns = { delayMs: 400 };
+    for (const id of followers)
+      Object.assign(zk.sim.network.hosts.get(`zk${id}`) ?? {}, { address: `10.9.9.${id}` });
+    zk.kill(leader);
+    const startedMs = zk.sim.nowMs;
+    await zk.sim.advance(100);
+    await zk.serving(...followers);
+    const tookMs = zk.sim.nowMs - startedMs;
+    assert.ok(tookMs > 2500 && tookMs < 5000, `the election took ${tookMs} ms`);
+  },
+);
+
+scenario(
+  'a follower reaches its leader over a link that is too slow for the first attempt',
+  async (zk, leader, followers) => {
+    const hosts = followers.map((id) => `zk${id}`);
+    for (const from of hosts)
+      for (const to of hosts) zk.sim.network.setLink(from, to, { minDelayMs: 1300, maxDelayMs: 1300 });
+    zk.kill(leader);
+    await zk.sim.advance(100);
+    await zk.serving(...followers);
+    assert.match(JSON.stringify(zk.sim.logLines), /cannot reach the leader[^}]*ETIMEDOUT/);
+  },
+);
