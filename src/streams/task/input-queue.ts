@@ -57,6 +57,10 @@ export function checkTimestamp(timestamp: number): void {
     throw new RangeError(`a timestamp must be a non-negative integer of milliseconds, but is ${timestamp}`);
 }
 
+/** A producer that omits timestamps does so in all its records, and an error handler would skip them all. */
+const MISSING_TIMESTAMP_REMEDY =
+  'To process records without a timestamp, set the option timestamp of their stream or table';
+
 interface RunningSource {
   readonly waitsFor: readonly DeferredQueue[];
   forward(record: StreamRecord): void;
@@ -238,7 +242,8 @@ export class InputQueue {
       checkTimestamp(record.timestamp);
       if (record.timestamp > this.plausibleUntil) this.checkFuture(input, record.timestamp);
     } catch (error) {
-      this.reject('INVALID_TIMESTAMP', input, error);
+      const isMissing = this.node.timestamp === undefined && input.timestamp < 0;
+      this.reject('INVALID_TIMESTAMP', input, error, isMissing ? MISSING_TIMESTAMP_REMEDY : undefined);
       return;
     }
     this.checkKey?.(input, key);
@@ -269,9 +274,14 @@ export class InputQueue {
     );
   }
 
-  private reject(code: 'DESERIALIZATION' | 'INVALID_TIMESTAMP', input: InputRecord, error: unknown): void {
+  private reject(
+    code: 'DESERIALIZATION' | 'INVALID_TIMESTAMP',
+    input: InputRecord,
+    error: unknown,
+    remedy?: string,
+  ): void {
     this.scope.input = input;
-    this.scope.handle(code, this.site, error);
+    this.scope.handle(code, { remedy, ...this.site }, error);
     this.shift();
   }
 }

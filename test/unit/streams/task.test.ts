@@ -51,6 +51,21 @@ describe('a streams task', () => {
     assert.deepEqual(offsets().flat(), [4, 5, 1, 2]);
   });
 
+  for (const [remedy, timestamp, options] of [
+    ['set the option timestamp', -1, {}],
+    ['set onError', -1, { timestamp: () => -1 }],
+    ['set onError', 2 ** 60, {}],
+  ] as const)
+    it(`advises to ${remedy} for a record with the timestamp ${timestamp}`, () => {
+      const { task } = taskOf(topology((from) => from.stream(a, options).to(out)));
+      task.start([]);
+      const process = () => {
+        task.add('a', records('a', ['k', 'v', timestamp]));
+        task.process(9);
+      };
+      assert.throws(process, { code: 'INVALID_TIMESTAMP', message: new RegExp(remedy) });
+    });
+
   it("reads and writes Java's offset metadata, and ignores other metadata", () => {
     const metadata = { partitionTime: 258, times: new Map([['s', 7]]) };
     const java = Buffer.from('0200000000000001020000000100000001730000000000000007', 'hex');
