@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import type { Env } from '../env.ts';
 import { timersUpon } from './node-timers.ts';
 
@@ -13,5 +13,5 @@ const nowMs = String(Date.now).includes('[native code]')
  */
 export const unfakedTime: Pick<Env, 'clock' | 'timers'> = {
   clock: { nowMs, monotonicMs: () => performance.now() },
-  timers: timersUpon({ setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, performance }),
+  timers: timersUpon({ setTimeout, clearTimeout, setInterval, clearInterval, performance }),
 };
