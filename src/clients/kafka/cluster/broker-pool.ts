@@ -18,6 +18,7 @@ import type { ConnectionTroubles } from './connection-troubles.ts';
 /**
  * Requests on one channel share a connection. Coordinator requests have their own, so that heartbeats do not
  * queue behind long-polling fetches. Fetches with a long wait have their own too, so that lookups do not.
+ * Where fetches use `data`, a reset to the end uses `fetch` to avoid waiting for them.
  */
 export type Channel = 'data' | 'coordinator' | 'fetch';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { NUMBERS, tell } from './consumer-fixture.ts';
+import { NUMBERS, take, tell } from './consumer-fixture.ts';
 import { HandlerWorld } from './handler-world.ts';
 
 for (const [options, connections] of [
@@ -35,4 +35,51 @@ it('a fetch that times out on its own connection also closes the connection for 
     resume();
     await produce('after');
     assert.equal((await reader.poll({ timeoutMs: 5000 }))[0]?.value, 'after');
+  }));
+
+for (const [seek, options, connections, values] of [
+  ['seekToEnd', {}, 1, ['after']],
+  ['seekToEnd', { fetchMaxWaitMs: 1000 }, 0, ['after']],
+  ['seekToBeginning', {}, 0, ['before', 'after']],
+] as const) {
+  it(`${seek} during a fetch with the options ${JSON.stringify(options)} opens ${connections} connections and skips no later record`, (t) =>
+    tell(async ({ servers: { sim }, consumer, produce }) => {
+      const reader = consumer(options);
+      reader.assign(NUMBERS);
+      await produce('before');
+      await take(reader, 1);
+      await reader.poll({ timeoutMs: 2100 });
+      const { mock } = t.mock.method(sim.host('client').env.net, 'connect');
+      reader[seek]();
+      const polled = reader.poll({ timeoutMs: 2000 });
+      await sim.advance(50);
+      await produce('after');
+      assert.deepEqual(
+        (await polled).map(({ value }) => value),
+        values,
+      );
+      assert.equal(mock.callCount(), connections);
+    }));
+}
+
+it('a consumer that starts at the end looks it up on the connection for its fetches', (t) =>
+  tell(async ({ servers: { sim }, consumer }) => {
+    const { mock } = t.mock.method(sim.host('client').env.net, 'connect');
+    const reader = consumer({ autoOffsetReset: 'latest' });
+    reader.assign(NUMBERS);
+    await reader.poll({ timeoutMs: 1000 });
+    assert.equal(mock.callCount(), 2);
+  }));
+
+it('a lookup of the end is retried on the shared connection if a second one is refused', (t) =>
+  tell(async ({ servers: { sim }, consumer }) => {
+    const reader = consumer();
+    reader.assign(NUMBERS);
+    await reader.poll({ timeoutMs: 2100 });
+    const { mock } = t.mock.method(sim.host('client').env.net, 'connect', async () => {
+      throw Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
+    });
+    reader.seekToEnd();
+    assert.equal(await reader.position({ topic: 'numbers', partition: 0 }), 0);
+    assert.equal(mock.callCount(), 1);
   }));
