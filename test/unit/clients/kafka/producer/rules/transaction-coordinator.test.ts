@@ -17,6 +17,7 @@ import {
   FindCoordinator,
   InitProducerId,
   Metadata,
+  Produce,
   TxnOffsetCommit,
 } from '../../../../../support/kafka/pairs.ts';
 
@@ -266,5 +267,56 @@ describe('a transaction that ends while a retry of its offsets checks the topic 
     await bed.answer(ErrorCode.INVALID_RECORD);
     await bed.next(Metadata).respond(bed.metadata());
     assert.deepEqual([call.state, bed.state.phase, bed.waiting], ['TRANSACTION_ABORTABLE', 'abortable', []]);
+  });
+});
+
+describe('the metadata refresh after a coordinator times out', () => {
+  async function afterFailure(error = new KafkaError('TIMED_OUT', '', { retriable: true })) {
+    const bed = await begun();
+    await bed.send('a');
+    bed.holdsMetadata = true;
+    await bed.next(AddPartitionsToTxn).respond(error);
+    await bed.advance(200);
+    return bed;
+  }
+
+  it('precedes the retry, so that the batch goes to the new leader', async () => {
+    const bed = await afterFailure();
+    assert.deepEqual(bed.waiting, ['Metadata']);
+    bed.topics.t.leaders = [2, 2, 2];
+    await bed.next(Metadata).respond(bed.metadata());
+    await bed.add(0);
+    assert.equal(bed.next(Produce).target, 2);
+  });
+
+  it('is not made after another failure', async () => {
+    assert.deepEqual((await afterFailure(DISCONNECTED)).waiting, ['AddPartitionsToTxn']);
+  });
+
+  it('neither prevents the retry nor shortens later backoffs if it fails', async () => {
+    const bed = await afterFailure();
+    await bed.next(Metadata).respond(DISCONNECTED);
+    await bed.add(ErrorCode.NOT_COORDINATOR);
+    await bed.expectAfter(200, AddPartitionsToTxn);
+  });
+
+  it('does not extend the deadline of a commit', async () => {
+    const bed = await afterFailure();
+    const committed = await bed.commit();
+    await bed.advance(2000);
+    assert.equal(committed.state, 'TIMED_OUT');
+  });
+
+  it('does not delay an abort', async () => {
+    const bed = await afterFailure();
+    await bed.abort();
+    assert.deepEqual(bed.waiting, ['Metadata', 'EndTxn']);
+  });
+
+  it('does not extend the deadline of close', async () => {
+    const bed = await afterFailure();
+    const closed = await bed.call((producer) => producer.close({ timeoutMs: 50 }));
+    await bed.advance(50);
+    assert.equal(closed.state, 'resolved');
   });
 });
