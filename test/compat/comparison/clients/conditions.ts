@@ -21,6 +21,8 @@ export interface Event {
   readonly missingTopic?: string;
   /** Whether a facade producer has an open transaction, and no pending call. */
   readonly inTransaction?: true;
+  /** The broker that coordinates a producer which commits each message in a transaction. */
+  readonly transactionCoordinator?: number;
   readonly leaderSettings?: Record<string, string>;
   readonly maxWaitMs?: number;
   /** The time from the next message until the cluster is idle. Default 1000. */
@@ -40,6 +42,8 @@ const addedTopic: Event = {
   after: (reader) => reader.subscribe([ORDERS.topic, REFUNDS.topic]),
 };
 
+const transactions: Event = { only: 'producer', transactionCoordinator: LEADER, maxWaitMs: 240_000 };
+
 const EVENTS = {
   none: {},
   start: {},
@@ -58,6 +62,12 @@ const EVENTS = {
       ),
   },
   seek: { only: 'consumer', after: (reader) => reader.rewind(ORDERS) },
+  'seek to the end': {
+    only: 'consumer',
+    maxWaitMs: 10_000,
+    before: (reader) => reader.seekToEnd(ORDERS),
+    happen: ({ sim }) => sim.advance(50),
+  },
   'missing topic': {
     only: 'consumer',
     missingTopic: 'absent',
@@ -96,6 +106,22 @@ const EVENTS = {
   'frozen bootstrap broker and added topic': { ...addedTopic, happen: (site) => site.freeze(BOOTSTRAP) },
   'frozen leader': { happen: (site) => site.freeze(LEADER) },
   'frozen coordinator': { only: 'consumer', happen: (site) => site.freeze(COORDINATOR) },
+  'frozen transaction coordinator': {
+    ...transactions,
+    transactionCoordinator: BOOTSTRAP,
+    happen: (site) => site.freeze(BOOTSTRAP),
+  },
+  'frozen transaction coordinator and leader': { ...transactions, happen: (site) => site.freeze(LEADER) },
+  'shutdown with a frozen transaction coordinator': {
+    ...transactions,
+    shutsDown: true,
+    happen: (site) => site.freeze(LEADER),
+  },
+  'shutdown with the transaction coordinator and all other brokers frozen': {
+    ...transactions,
+    shutsDown: true,
+    happen: (site) => site.freezeAll(),
+  },
   'dead bootstrap broker and added topic': {
     ...addedTopic,
     happen: ({ cluster }) => cluster.kill(BOOTSTRAP),

@@ -27,6 +27,7 @@ export interface Reader {
   /** Starts to consume, or changes the subscription. */
   subscribe(topics: string[], missingTopic?: string): Promise<void>;
   rewind(place: Place): void;
+  seekToEnd(place: Place): void;
   pause(topic: string): void;
   resume(topic: string): void;
   close(): Promise<void>;
@@ -35,6 +36,8 @@ export interface Reader {
 /** Creates clients with default settings, except that a new group reads from the beginning. */
 export interface Library {
   writer(env: Env): Promise<Writer>;
+  /** Commits each message in its own transaction. */
+  transactionalWriter(env: Env): Promise<Writer>;
   /** Sends a message in a transaction that stays open. */
   openTransaction?(env: Env, to: Place): Promise<Pick<Writer, 'close'>>;
   reader(env: Env, handle: (key: string, value: string) => Promise<void>): Reader;
@@ -59,6 +62,13 @@ export async function keepAliveMsOf(side: Side): Promise<number> {
   return (await importFrom<{ KEEP_ALIVE_MS?: number }>(side, 'src/env/net.js')).KEEP_ALIVE_MS ?? 7_200_000;
 }
 
+function succeeds(call: Promise<unknown>): Promise<boolean> {
+  return call.then(
+    () => true,
+    () => false,
+  );
+}
+
 function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
   return {
     async writer(env) {
@@ -73,6 +83,21 @@ function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
           ),
         close: () => producer.disconnect(),
       };
+    },
+    async transactionalWriter(env) {
+      const producer = kafkaOn(env).producer({ transactionalId: CLIENT_ID });
+      await producer.connect();
+      const commit = async ({ topic, partition }: Place, value: string): Promise<void> => {
+        const transaction = await producer.transaction();
+        try {
+          await transaction.send({ topic, messages: [{ partition, value }] });
+          await transaction.commit();
+        } catch (error) {
+          await transaction.abort();
+          throw error;
+        }
+      };
+      return { send: (to, value) => succeeds(commit(to, value)), close: () => producer.disconnect() };
     },
     async openTransaction(env, { topic, partition }) {
       const producer = kafkaOn(env).producer({ transactionalId: CLIENT_ID });
@@ -94,6 +119,7 @@ function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
           });
         },
         rewind: (place) => consumer.seek({ ...place, offset: '0' }),
+        seekToEnd: (place) => consumer.seek({ ...place, offset: '-1' }),
         pause: (topic) => consumer.pause([{ topic }]),
         resume: (topic) => consumer.resume([{ topic }]),
         close: () => consumer.disconnect(),
@@ -110,11 +136,15 @@ async function nativeLibrary(side: Side): Promise<Library> {
     async writer(env) {
       const producer = new clients.Producer(env, options);
       return {
-        send: (to, value) =>
-          producer.send({ ...to, value }).then(
-            () => true,
-            () => false,
-          ),
+        send: (to, value) => succeeds(producer.send({ ...to, value })),
+        close: () => producer.close(),
+      };
+    },
+    async transactionalWriter(env) {
+      const producer = new clients.Producer(env, { ...options, transactionalId: CLIENT_ID });
+      await producer.initTransactions();
+      return {
+        send: (to, value) => succeeds(producer.transaction(() => producer.send({ ...to, value }))),
         close: () => producer.close(),
       };
     },
@@ -134,6 +164,7 @@ async function nativeLibrary(side: Side): Promise<Library> {
           isRunning = true;
         },
         rewind: (place) => consumer.seek(place, 0),
+        seekToEnd: (place) => consumer.seekToEnd([place]),
         pause: () => consumer.pause(),
         resume: () => consumer.resume(),
         close: () => consumer.close(),

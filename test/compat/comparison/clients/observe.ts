@@ -7,7 +7,7 @@ import { type ClientsCell, eventOf } from './conditions.ts';
 import { type Delivery, deliveryOf } from './delivery.ts';
 import { CLIENT_ID, keepAliveMsOf, type Library, libraryOf, PEER, type Place } from './libraries.ts';
 import { replaceGlobals } from './simulated-kafkajs.ts';
-import { ORDERS, Site } from './site.ts';
+import { COORDINATOR, ORDERS, Site } from './site.ts';
 
 export type Observed = Delivery & {
   readonly nextMessageMs: number;
@@ -98,8 +98,11 @@ async function observeProducer(site: Site, cell: ClientsCell, library: Library):
     await event.happen?.(site);
     return { shutdownMs: await site.timeOf(producer.close()) };
   }
+  const isTransactional = event.transactionCoordinator !== undefined;
+  if (isTransactional)
+    await site.cluster.createTopic('__transaction_state', [[event.transactionCoordinator, COORDINATOR]]);
   const startMs = sim.nowMs;
-  const writer = await library.writer(sim.host(CLIENT_ID).env);
+  const writer = await library[isTransactional ? 'transactionalWriter' : 'writer'](sim.host(CLIENT_ID).env);
   assert.ok(await site.send(writer, ORDERS), 'the first send fails');
   const firstMs = Math.round(sim.nowMs - startMs);
   const stopTraffic = startTraffic(site, cell, () => site.send(writer, ORDERS));
@@ -114,7 +117,10 @@ async function observeProducer(site: Site, cell: ClientsCell, library: Library):
   if (event.shutsDown) {
     stopTraffic();
     await sim.advance(100);
-    return { shutdownMs: await site.timeOf(writer.close()), abandonsMessage: !isAcknowledged };
+    return {
+      shutdownMs: await site.timeOf(writer.close(), event.maxWaitMs),
+      abandonsMessage: !isAcknowledged,
+    };
   }
   const nextMs = await site.timeUntil(() => isAcknowledged, event.maxWaitMs);
   const idle = await observeIdle(site, cell);

@@ -167,11 +167,11 @@ export class Site {
   }
 
   /** The time until a promise resolves or rejects. */
-  timeOf(promise: Promise<unknown>): Promise<number> {
+  timeOf(promise: Promise<unknown>, maxMs?: number): Promise<number> {
     let isSettled = false;
     void Promise.allSettled([promise]).then(() => {
       isSettled = true;
     });
-    return this.timeUntil(() => isSettled);
+    return this.timeUntil(() => isSettled, maxMs);
   }
 }

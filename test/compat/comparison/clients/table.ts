@@ -37,7 +37,15 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
     idleBytesPerSecond: (value, other) => value > 1.1 * other + 25,
   },
   observe: (cell, side, seed) => observe(cell, side, seed) as Promise<Observed>,
-  tradeOff(cell, measure, { theirs, side }) {
+  tradeOff(cell, measure, { ours, theirs, side }) {
+    if (
+      side === 'release 8' &&
+      measure === 'connectionsHeld' &&
+      cell.api === 'native' &&
+      cell.event === 'seek to the end' &&
+      ours.connectionsHeld === theirs.connectionsHeld + 1
+    )
+      return 'release 8 looks up the end behind a fetch, and skips the records that are written meanwhile';
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsMessage)
       return 'kafkajs abandons the pending message';
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsCommit)
