@@ -21,7 +21,7 @@ export async function checkLogDirectories(admin: Admin, brokerIds: readonly numb
         verdict: affected.has(id) ? 'problem' : 'warning',
         message: `broker ${id}: log directory ${path} is offline`,
         remedy:
-          "the broker's log has the cause, such as a full or failed disk or deleted files: remove it, and restart the broker",
+          "the broker's log has the cause, such as a full or failed disk or deleted files: correct that cause, and restart the broker",
       })),
   );
 }

@@ -91,7 +91,7 @@ async function obstacles(admin: Admin, brokerIds: readonly number[], isKraft: bo
     [
       'streams groups',
       groups.filter(({ type }) => type === 'Streams').map(({ groupId }) => groupId),
-      'move these applications to group.protocol=classic, and delete the groups',
+      'move these applications to group.protocol=classic, and delete the groups, which also deletes their committed offsets',
     ],
   ];
 }

@@ -25,7 +25,7 @@ export async function checkTimestamps(admin: Admin, nowMs: number): Promise<Find
       message: `timestamps in the future stop retention.ms from deleting records: ${shortList(places)}`,
       remedy:
         'make producers send milliseconds, and set message.timestamp.after.max.ms to refuse such records. ' +
-        'To free the space, set retention.bytes or run streamkeeper topic trim',
+        'To free the space, set retention.bytes or run streamkeeper topic trim: both delete the oldest records, whatever their timestamps',
     });
   }
   const error = results.find((each) => each instanceof KafkaError);

@@ -10,7 +10,7 @@ export function waitingFindings(waiting: readonly WaitingPartition[]): Finding[]
   // An election among the running brokers would discard records that only a stopped one has.
   const stopped = [...new Set(waiting.flatMap(missingBrokers))].sort((a, b) => a - b);
   const electAll =
-    'elect leaders for all of them with --all-topic-partitions in place of --topic and --partition';
+    'elect leaders for all of them, and give up any records that those leaders lack, with --all-topic-partitions in place of --topic and --partition';
   return findings.concat({
     check: 'partitions',
     verdict: 'problem',

@@ -1,36 +1,42 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, mock } from 'node:test';
 import { runWithDeadline } from '../../../src/cli/doctor/deadline.ts';
-import { diagnose } from '../../../src/cli/doctor/diagnose.ts';
-import { type Finding, isProblem, summaryOf } from '../../../src/cli/doctor/finding.ts';
+import { isProblem, summaryOf } from '../../../src/cli/doctor/finding.ts';
 import { comparedTopics } from '../../../src/cli/doctor/metadata.ts';
+import { unlistedGroupsWarning } from '../../../src/clients/kafka/admin/unlisted-groups.ts';
 import type { ClusterMetadata } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
-import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
-import { type ClusterLayout, DoctorCluster, ZOOKEEPER } from '../../support/doctor/cluster.ts';
-import { OUTAGES } from '../../support/doctor/outages.ts';
-import { sweep } from '../../support/seeds.ts';
+import { ApiKey } from '../../../src/wire/kafka/apis.ts';
+import { DoctorCluster, WITH_ACLS } from '../../support/doctor/cluster.ts';
+import { OUTAGES, writeUnregistered } from '../../support/doctor/outages.ts';
+import { doctor, examine, run } from '../../support/doctor/run.ts';
+import { WORKING } from '../../support/doctor/working.ts';
+import { RUNS_ALL_SEEDS, sweepSize } from '../../support/seeds.ts';
 
-function run(layout: ClusterLayout, test: (cluster: DoctorCluster) => Promise<void>): Promise<void> {
-  return new DoctorCluster(layout).run(layout.brokers ?? 3, async (cluster) => {
-    const ids = [...cluster.brokers.keys()];
-    const replicas = layout.replicas ?? ids.map((leader) => [leader, ...ids.filter((id) => id !== leader)]);
-    await cluster.createTopic('orders', replicas);
-    await cluster.sim.advance(500);
-    await test(cluster);
+const ONE_BROKER = {
+  brokers: 1,
+  settings: {
+    'offsets.topic.replication.factor': '1',
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+    'transaction.partition.verification.enable': 'false',
+  },
+};
+
+/** Holds the next request of an API until `change` is complete. */
+function beforeNext(cluster: DoctorCluster, api: number, change: () => PromiseLike<unknown>) {
+  const once = mock.fn(change);
+  cluster.interceptors.push(async (_request, { apiKey }, next) => {
+    if (apiKey === api && once.mock.callCount() === 0) {
+      await once();
+      await cluster.sim.advance(200);
+    }
+    return next();
   });
-}
-
-/** Any problem among the findings makes the command exit with 1. */
-async function doctor({ sim, client }: DoctorCluster, { withZooKeeper = true } = {}): Promise<Finding[]> {
-  const startMs = sim.nowMs;
-  const zookeeper = withZooKeeper ? { connectString: ZOOKEEPER, security: {}, probeClock: false } : undefined;
-  const findings = await diagnose(sim.host('doctor').env, { kafka: client, zookeeper });
-  assert.ok(sim.nowMs - startMs < 18_000, `doctor took ${sim.nowMs - startMs} ms`);
-  return findings;
+  return once.mock;
 }
 
 describe('when clients cannot work, the first problem of doctor says why', () => {
-  for (const outage of sweep(OUTAGES, 3)) {
+  for (const outage of OUTAGES.filter(({ isQuick }) => isQuick || RUNS_ALL_SEEDS)) {
     it(outage.name, () =>
       run(outage, async (cluster) => {
         await outage.arrange?.(cluster);
@@ -38,7 +44,7 @@ describe('when clients cannot work, the first problem of doctor says why', () =>
         assert.equal(await cluster.clientsWork(), false, 'the clients work');
         const [full, brokersOnly] = await Promise.all([
           doctor(cluster),
-          doctor(cluster, { withZooKeeper: false }),
+          examine(cluster, { withZooKeeper: false }),
         ]);
         const first = full.find(isProblem);
         assert.match(first?.message ?? 'nothing is wrong', outage.first);
@@ -49,73 +55,19 @@ describe('when clients cannot work, the first problem of doctor says why', () =>
   }
 });
 
-interface WorkingCluster extends ClusterLayout {
-  readonly name: string;
-  /** `doctor` runs repeatedly during this, and once afterwards. */
-  change(cluster: DoctorCluster): Promise<unknown>;
-  /** The problems that report reduced redundancy. */
-  readonly allowed?: RegExp;
-}
-
-const WORKING: readonly WorkingCluster[] = [
-  {
-    name: 'a transaction is open',
-    async change({ sim, client }) {
-      const producer = new Producer(sim.host('operator').env, { ...client, transactionalId: 'slow' });
-      await producer.initTransactions();
-      await producer.transaction(async () => {
-        await producer.send({ topic: 'orders', value: 'order' });
-        await sim.advance(1500);
-      });
-    },
-  },
-  { name: 'a new cluster gets its first clients', change: (cluster) => cluster.clientsWork() },
-  { name: 'a broker starts for the first time', change: (cluster) => cluster.startBroker(4) },
-  {
-    name: 'the brokers restart one after another',
-    async change(cluster) {
-      cluster.client.bootstrapServers = 'broker-1:9092,broker-2:9092,broker-3:9092';
-      assert.ok(await cluster.clientsWork());
-      for (const id of [1, 2, 3]) {
-        await cluster.stop(id);
-        assert.ok(await cluster.clientsWork());
-        await cluster.startBroker(id);
-        await cluster.sim.advance(6000);
-      }
-    },
-    allowed: /ECONNREFUSED|^broker \d is offline|are under-replicated/,
-  },
-  {
-    name: 'a partition is reassigned',
-    replicas: [[1, 2]],
-    async change(cluster) {
-      await cluster
-        .admin()
-        .alterPartitionReassignments([{ topic: 'orders', partition: 0, replicas: [3, 2] }]);
-      await cluster.sim.advance(3000);
-    },
-    allowed: /are under-replicated/,
-  },
-  {
-    name: 'a broker gets an update from the controller one second late',
-    async change(cluster) {
-      cluster.sim.network.partition(['broker-1'], ['broker-2']);
-      await cluster.createTopic('returns', [[1]]);
-      await cluster.sim.advance(1000);
-      cluster.sim.network.heal();
-    },
-  },
-];
-
 describe('when clients work, doctor reports no problem except reduced redundancy', () => {
-  for (const situation of sweep(WORKING)) {
+  for (const situation of WORKING) {
     it(situation.name, () =>
       run(situation, async (cluster) => {
-        const runs = [doctor(cluster)];
-        const timer = cluster.sim.host('doctor').env.timers.every(700, () => runs.push(doctor(cluster)));
+        const runs = [examine(cluster)];
+        const timer = cluster.sim
+          .host('doctor')
+          .env.timers.every(sweepSize(700, 1400), () => runs.push(examine(cluster)));
         await situation.change(cluster);
         timer.cancel();
-        const problems = (await Promise.all(runs)).flat().filter(isProblem);
+        const problems = (await Promise.all(runs))
+          .flat()
+          .filter((finding) => isProblem(finding) || /abort|unclean|reset/.test(finding.remedy ?? ''));
         assert.deepEqual(
           problems.filter(({ message }) => !situation.allowed?.test(message)),
           [],
@@ -126,6 +78,77 @@ describe('when clients work, doctor reports no problem except reduced redundancy
     );
   }
 });
+
+describe('doctor advises aborting a transaction only if it certainly hangs', () => {
+  it('a transaction that commits between the requests is not reported', () =>
+    run(ONE_BROKER, async (cluster) => {
+      const producer = await cluster.transactionalProducer('busy');
+      producer.beginTransaction();
+      await producer.send({ topic: 'orders', value: 'order' });
+      const commit = beforeNext(cluster, ApiKey.ListTransactions, () => producer.commitTransaction());
+      assert.equal(summaryOf(await doctor(cluster)), 'nothing is wrong');
+      assert.equal(commit.callCount(), 1);
+    }));
+
+  it("another producer's transaction at the same offset of a recreated topic is not reported", () =>
+    run(ONE_BROKER, async (cluster) => {
+      await writeUnregistered(cluster, 1, 7777n);
+      const producer = await cluster.transactionalProducer('next');
+      const recreation = beforeNext(cluster, ApiKey.ListTransactions, async () => {
+        await cluster.admin().deleteTopics(['orders']);
+        await cluster.sim.advance(500);
+        await cluster.createTopic('orders', [[1]]);
+        producer.beginTransaction();
+        await producer.send({ topic: 'orders', value: 'order' });
+      });
+      assert.equal(summaryOf(await examine(cluster)), 'nothing is wrong');
+      assert.equal(recreation.callCount(), 1);
+    }));
+
+  it('with ACLs, it is reported only if a coordinator lists its producer', () =>
+    run({ brokers: 1, settings: { ...ONE_BROKER.settings, ...WITH_ACLS } }, async (cluster) => {
+      await cluster.transactionalProducer('lost');
+      const [listed] = await cluster.admin().listTransactions();
+      assert.ok(listed);
+      await writeUnregistered(cluster, 1, listed.producerId);
+      assert.match(
+        (await doctor(cluster)).find(isProblem)?.remedy ?? '',
+        /--max-transaction-timeout 0, and discard its records .* abort --topic orders --partition 0 --start-offset 0$/,
+      );
+      await cluster.hide('TRANSACTIONAL_ID', 'lost');
+      assert.equal(summaryOf(await doctor(cluster)), 'nothing is wrong');
+    }));
+});
+
+it('doctor finishes in time when two checks each retry a deleted topic', () =>
+  run(ONE_BROKER, async (cluster) => {
+    await cluster.createTopic('returns', [[1]]);
+    const admin = cluster.admin();
+    const first = beforeNext(cluster, ApiKey.ListOffsets, () => admin.deleteTopics(['orders']));
+    const second = beforeNext(cluster, ApiKey.DescribeProducers, () => admin.deleteTopics(['returns']));
+    assert.deepEqual((await examine(cluster)).filter(isProblem), []);
+    assert.deepEqual([first.callCount(), second.callCount()], [1, 1]);
+  }));
+
+it('doctor and the group list request no missing internal topic by name, because Kafka 2.7 would create it', () =>
+  run(ONE_BROKER, async (cluster) => {
+    const requested = new Set<string>();
+    cluster.interceptors.push((request, { apiKey }, next) => {
+      if (apiKey === ApiKey.Metadata)
+        for (const { name } of (request as { topics: { name: string }[] | null }).topics ?? [])
+          requested.add(name);
+      return next();
+    });
+    await doctor(cluster);
+    assert.equal(await unlistedGroupsWarning(cluster.admin(), {}), undefined);
+    assert.deepEqual([...requested], ['orders']);
+  }));
+
+it('the group list does not fail when the metadata for its warning times out', () =>
+  run(ONE_BROKER, async (cluster) => {
+    cluster.kill(1);
+    assert.equal(await unlistedGroupsWarning(cluster.admin(), { timeoutMs: 100 }), undefined);
+  }));
 
 it('doctor creates no internal topic, and only warns if the default transaction log needs more brokers', () =>
   run({ brokers: 1, settings: { 'offsets.topic.replication.factor': '1' } }, async (cluster) => {
@@ -178,8 +201,7 @@ it('doctor reports no problem about an offsets topic that ACLs hide', () =>
     {
       brokers: 1,
       settings: {
-        'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
-        'allow.everyone.if.no.acl.found': 'true',
+        ...WITH_ACLS,
         'offsets.topic.replication.factor': '3',
       },
     },

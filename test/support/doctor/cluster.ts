@@ -5,6 +5,7 @@ import { KafkaError } from '../../../src/clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ClusterSimulation } from '../kafka/cluster-simulation.ts';
+import { sweepSize } from '../seeds.ts';
 import { ZkEnsemble } from '../zookeeper/zk-ensemble.ts';
 // The broker loads these lazily, and virtual time does not wait for files.
 import '../../../src/kafka/authentication/secured-listeners.ts';
@@ -12,11 +13,18 @@ import '../../../src/security/tls/principal-mapper.ts';
 import '../../../src/security/tls/read-stores.ts';
 
 export const ZOOKEEPER = 'zk1:2181,zk2:2181,zk3:2181';
-const CLIENT_LIMIT_MS = 20_000;
+const CLIENT_LIMIT_MS = sweepSize(20_000, 8000);
+
+export const WITH_ACLS = {
+  'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true',
+};
 
 export interface ClusterLayout {
   /** Default 3. Broker 1 is the controller. */
   readonly brokers?: number;
+  /** Whether the brokers have and advertise IPv6 addresses. */
+  readonly isIpv6?: boolean;
   readonly settings?: Readonly<Record<string, string>>;
   /** The replicas of each partition of `orders`. By default, each broker leads one partition and follows the others. */
   readonly replicas?: readonly (readonly number[])[];
@@ -29,8 +37,9 @@ export class DoctorCluster extends ClusterSimulation {
   client: ClusterOptions = { bootstrapServers: 'broker-1:9092' };
   topic = 'orders';
   private attempts = 0;
+  private readonly isIpv6: boolean;
 
-  constructor({ settings }: ClusterLayout) {
+  constructor({ settings, isIpv6 = false }: ClusterLayout) {
     super(1, {
       'zookeeper.connect': ZOOKEEPER,
       'offsets.topic.num.partitions': '1',
@@ -40,6 +49,14 @@ export class DoctorCluster extends ClusterSimulation {
       'streamkeeper.disk.reserve.bytes': '100000',
       ...settings,
     });
+    this.isIpv6 = isIpv6;
+    if (isIpv6) this.client.bootstrapServers = '[fd00::1]:9092';
+  }
+
+  override startBroker(id: number, settings: Readonly<Record<string, string>> = {}) {
+    if (!this.isIpv6) return super.startBroker(id, settings);
+    Object.assign(this.host(id), { address: `fd00::${id}` });
+    return super.startBroker(id, { listeners: `PLAINTEXT://[fd00::${id}]:9092`, ...settings });
   }
 
   override async startZooKeeper(): Promise<void> {
@@ -54,6 +71,31 @@ export class DoctorCluster extends ClusterSimulation {
 
   admin(): Admin {
     return new Admin(this.sim.host('operator').env, this.client);
+  }
+
+  /** Denies `doctor` all access to a resource, and allows it to everyone else. Needs {@link WITH_ACLS}. */
+  async hide(
+    resourceType: 'CLUSTER' | 'TOPIC' | 'GROUP' | 'TRANSACTIONAL_ID',
+    resourceName: string,
+  ): Promise<void> {
+    const acl = {
+      resourceType,
+      resourceName,
+      patternType: 'LITERAL',
+      principal: 'User:*',
+      operation: 'ALL',
+    } as const;
+    await this.admin().createAcls([
+      { ...acl, host: '*', permissionType: 'ALLOW' },
+      { ...acl, host: this.sim.host('doctor').address, permissionType: 'DENY' },
+    ]);
+    await this.sim.advance(100);
+  }
+
+  async transactionalProducer(transactionalId: string): Promise<Producer> {
+    const producer = new Producer(this.sim.host('operator').env, { ...this.client, transactionalId });
+    await producer.initTransactions();
+    return producer;
   }
 
   /** Does not wait for the end of the start, which some settings prevent. */

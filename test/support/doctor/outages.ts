@@ -11,6 +11,8 @@ import { type ClusterLayout, type DoctorCluster, ZOOKEEPER } from './cluster.ts'
 /** A situation in which clients cannot work. */
 export interface Outage extends ClusterLayout {
   readonly name: string;
+  /** Whether `npm test` runs it. Each check that can report a problem has one such outage. */
+  readonly isQuick?: true;
   arrange?(cluster: DoctorCluster): unknown;
   /** The message of the first problem. It names the cause and the server, unless `symptomOnly` is set. */
   readonly first: RegExp;
@@ -36,6 +38,23 @@ async function stopOnlyReplica(cluster: DoctorCluster, topic: string): Promise<v
   await cluster.createTopic(topic, [[2]]);
   assert.ok(await cluster.clientsWork());
   await cluster.stop(2);
+}
+
+/** Opens a transaction in `orders-0` without telling a coordinator. */
+export async function writeUnregistered(
+  cluster: DoctorCluster,
+  leader: number,
+  producerId: bigint,
+): Promise<void> {
+  const records = keyedBatch({
+    records: [['key', 'value']],
+    timestamp: cluster.sim.epochMs,
+    producerId,
+    baseSequence: 0,
+    transactional: true,
+  });
+  const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }];
+  await cluster.ask(leader, Produce, 9, { transactionalId: 'lost', acks: -1, timeoutMs: 2000, topicData });
 }
 
 /** Moves the clients to a second listener. */
@@ -70,33 +89,25 @@ async function useTls(
   cluster.client = parseAdminConfig(new Map(Object.entries(properties))).options;
 }
 
-/** `npm test` runs the first three. */
 export const OUTAGES: readonly Outage[] = [
   {
     name: 'the controller has lost ZooKeeper and still serves clients',
+    isQuick: true,
     replicas: [[1]],
     arrange: ({ sim }) => sim.network.partition(['broker-1'], ENSEMBLE),
     first: /^broker 1 has left the cluster/,
   },
   {
     name: 'a transaction hangs',
+    isQuick: true,
     ...ON_BROKER_2,
     settings: { 'transaction.partition.verification.enable': 'false' },
-    arrange(cluster) {
-      const records = keyedBatch({
-        records: [['key', 'value']],
-        timestamp: cluster.sim.epochMs,
-        producerId: 7777n,
-        baseSequence: 0,
-        transactional: true,
-      });
-      const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }];
-      return cluster.ask(2, Produce, 9, { transactionalId: 'lost', acks: -1, timeoutMs: 2000, topicData });
-    },
+    arrange: (cluster) => writeUnregistered(cluster, 2, 7777n),
     first: /^broker 2: a hanging transaction blocks .* orders-0 at offset 0/,
   },
   {
     name: 'ZooKeeper has no quorum when a leader fails',
+    isQuick: true,
     arrange(cluster) {
       cluster.ensemble.kill(2, 3);
       cluster.kill(2);
@@ -151,6 +162,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'there is no controller',
+    isQuick: true,
     async arrange({ sim }) {
       const client = await ZooKeeperClient.connect(sim.host('operator').env, { connectString: ZOOKEEPER });
       await client.setData('/controller', Buffer.from('{"version":1,"brokerid":9,"timestamp":"0"}'));
@@ -169,6 +181,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'the offsets topic needs more brokers',
+    isQuick: true,
     brokers: 1,
     settings: SMALL_TRANSACTION_LOG,
     first: /__consumer_offsets needs 3 replicas/,
@@ -186,6 +199,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'a follower cannot reach its leader',
+    isQuick: true,
     ...MIN_ISR_2,
     replicas: [[2, 3]],
     arrange: ({ sim }) => sim.network.partition(['broker-2'], ['broker-3']),
@@ -199,6 +213,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'the bootstrap server is stopped',
+    isQuick: true,
     arrange: (cluster) => cluster.stop(1),
     first: /^bootstrap server broker-1:9092: .*ECONNREFUSED/,
   },
@@ -225,6 +240,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'a broker advertises the wrong port',
+    isQuick: true,
     ...ON_BROKER_2,
     arrange: (cluster) => cluster.restart(2, { 'advertised.listeners': 'PLAINTEXT://broker-2:19092' }),
     first: /^broker 2, advertised as broker-2:19092: cannot connect/,
@@ -243,6 +259,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'the disk of the only replica is full',
+    isQuick: true,
     ...ON_BROKER_2,
     arrange: (cluster) => fillDisk(cluster, 2),
     first: /^broker 2: .*free/,
@@ -255,6 +272,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'one of two disks fails',
+    isQuick: true,
     ...ON_BROKER_2,
     settings: { 'log.dirs': '/first,/second' },
     arrange: (cluster) => cluster.host(2).disk.faults.brokenDirectories.add('/first'),
@@ -262,6 +280,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: 'the last in-sync replica has lost its files',
+    isQuick: true,
     replicas: [[2, 3]],
     async arrange(cluster) {
       assert.ok(await cluster.clientsWork());
@@ -273,6 +292,7 @@ export const OUTAGES: readonly Outage[] = [
   },
   {
     name: "the bootstrap server's certificate has expired",
+    isQuick: true,
     arrange: (cluster) => useTls(cluster, 1, { validForMs: 1000 }),
     first: /^broker-1:9093: .*expired/,
   },

@@ -16,6 +16,6 @@ it('doctor advises starting the stopped brokers before an election for all parti
         command: 'kafka-leader-election.sh',
       })),
     ).at(-1)?.remedy;
-  assert.match(summary([]) ?? '', /^elect .*--all-topic-partitions/);
+  assert.match(summary([]) ?? '', /^elect .*give up any records.*--all-topic-partitions/);
   assert.match(summary([3]) ?? '', /^start broker 3, .*if that is not possible, .*--all-topic-partitions/);
 });
