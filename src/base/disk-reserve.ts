@@ -19,7 +19,7 @@ export const RESERVE_SETTING = 'streamkeeper.disk.reserve.bytes';
 
 export const LOW_SPACE_REMEDY =
   'add space, or free it with "streamkeeper topic delete TOPIC" or "streamkeeper topic trim TOPIC --before -1"' +
-  ' (for a compacted topic, lower its max.compaction.lag.ms)';
+  ', which delete all its records (for a compacted topic, lower its max.compaction.lag.ms)';
 
 /**
  * Whether all of a broker's log directories refuse producers. It is not a setting, and DescribeConfigs returns it only by name.

@@ -75,7 +75,7 @@ async function choose(
     const directories = rivals.map(({ directory }) => directory).join(' and in ');
     throw new LogDirectoryError(
       `partition ${topicPartitionKey(topicPartition)} has a log in ${directories}: remove the one in the log directory ` +
-        'that has failed before',
+        'that has failed before. Keep a copy outside log.dirs, because it can have records that the other lacks',
     );
   }
   return furthestOf(online.length > 0 ? online : rivals);

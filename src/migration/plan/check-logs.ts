@@ -55,7 +55,7 @@ const PROBLEMS = {
   streams: [
     blocker,
     'Streamkeeper does not support streams groups',
-    'delete them with kafka-streams-groups.sh --delete',
+    'delete them with kafka-streams-groups.sh --delete, which also deletes their committed offsets',
   ],
   uncleanReplica: [
     blocker,
