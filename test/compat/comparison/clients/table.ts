@@ -38,14 +38,12 @@ export const clientsTable = defineTable<ClientsCell, Observed>({
   },
   observe: (cell, side, seed) => observe(cell, side, seed) as Promise<Observed>,
   tradeOff(cell, measure, { ours, theirs, side }) {
-    if (
-      side === 'release 8' &&
-      measure === 'connectionsHeld' &&
-      cell.api === 'native' &&
-      cell.event === 'seek to the end' &&
-      ours.connectionsHeld === theirs.connectionsHeld + 1
-    )
-      return 'release 8 looks up the end behind a fetch, and skips the records that are written meanwhile';
+    if (side === 'release 8' && measure === 'connectionsHeld' && ours[measure] === theirs[measure] + 1) {
+      if (cell.api === 'native' && cell.event === 'seek to the end')
+        return 'release 8 looks up the end behind a fetch, and skips the records that are written meanwhile';
+      if (cell.event === 'frozen transaction coordinator and leader')
+        return 'release 8 closes its other connection to the frozen broker by waiting for a second timeout';
+    }
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsMessage)
       return 'kafkajs abandons the pending message';
     if (side === PEER && measure === 'shutdownMs' && theirs.abandonsCommit)
