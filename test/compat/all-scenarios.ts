@@ -14,6 +14,7 @@ import { ourSecuredClientsScenario } from './scenarios/clients/our-secured-clien
 import { ourSecuredZooKeeperClientScenario } from './scenarios/clients/our-secured-zookeeper-client.ts';
 import { ourShellScenario } from './scenarios/clients/our-shell.ts';
 import { ourToolsScenario } from './scenarios/clients/our-tools.ts';
+import { testToolScenarios } from './scenarios/clients/test-tools.ts';
 import { clientScenarios } from './scenarios/clients.ts';
 import { compactionScenarios } from './scenarios/compaction.ts';
 import { connectCaptureFaultsScenario } from './scenarios/connect-capture-faults.ts';
@@ -257,6 +258,7 @@ export const allScenarios: readonly Scenario[] = [
   ...javaKitScenarios,
   mainJobScenario,
   ...documentationScenarios,
+  ...testToolScenarios,
   ...earlierReleasesScenarios,
   interruptedRepairScenario,
   ...releaseTestsScenarios,

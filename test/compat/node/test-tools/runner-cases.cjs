@@ -1,0 +1,134 @@
+// The tests that each runner runs. They check the table "Fake timers" in docs/testing/test-kit.md.
+const assert = require('node:assert/strict');
+const { EventEmitter, once } = require('node:events');
+const { setTimeout: realDelay } = require('node:timers/promises');
+const { useCluster } = require('streamkeeper/testkit');
+const { connectZooKeeper } = require('streamkeeper/zookeeper-client');
+const { CLIENTS } = require('./clients.cjs');
+
+const isPendingAfter = (promise, ms) => Promise.race([promise.then(() => false), realDelay(ms, true)]);
+
+async function assertWaits(promise) {
+  assert(await isPendingAfter(promise, 1000), 'it completed although the fake clock did not move');
+}
+
+/** `timers` has the runner's functions `fake`, `advance` and `restore`. */
+exports.defineTests = ({ test, afterEach, hooks, timers }) => {
+  const cluster = useCluster(hooks, { topics: { orders: 1 } });
+  const orders = () => cluster.topic('orders');
+  afterEach(() => void timers.restore());
+
+  const testFaked = (name, body) =>
+    test(`${name} under fake timers`, () => {
+      timers.fake();
+      return body();
+    });
+
+  async function assertWaitsForFakeClock(promise) {
+    await assertWaits(promise);
+    do timers.advance(100);
+    while (await isPendingAfter(promise, 20));
+  }
+
+  for (const [name, clientOf] of Object.entries(CLIENTS)) {
+    testFaked(`${name}: a producer connects, sends and closes`, async () => {
+      const producer = await clientOf(cluster).producer();
+      await producer.send('a');
+      await Promise.all([producer.send('b'), realDelay(1).then(() => producer.send('b'))]);
+      await producer.close();
+      await orders().shouldHave(['a', 'b', 'b']);
+    });
+
+    test(`${name}: a producer sends before, under and after fake timers`, async () => {
+      const producer = await clientOf(cluster).producer();
+      await producer.send('before');
+      timers.fake();
+      await producer.send('under');
+      timers.restore();
+      await producer.send('after');
+      await producer.close();
+      await orders().shouldHave(['before', 'under', 'after']);
+    });
+
+    testFaked(`${name}: a transaction commits`, async () => {
+      await clientOf(cluster).sendInTransaction('a');
+      await orders().shouldHave(['a']);
+    });
+
+    testFaked(`${name}: a consumer joins, reads, and commits by the time it closes`, async () => {
+      const values = new EventEmitter();
+      const consumer = await clientOf(cluster).consume((value) => void values.emit('value', value));
+      for (const value of ['a', 'b', 'c']) {
+        const [[received]] = await Promise.all([once(values, 'value'), orders().produce({ value })]);
+        assert.equal(received, value);
+      }
+      await consumer.close();
+      await cluster.group('billing').shouldHaveNoLag({ topics: ['orders'] });
+    });
+
+    testFaked(`${name}: an admin client creates a topic`, async () => {
+      await clientOf(cluster).createTopic('invoices');
+      assert.equal(cluster.topic('invoices').leaderOf(0), 1);
+    });
+  }
+
+  const testRetry = (name, outcome, check) =>
+    testFaked(`${name}: a retry ${outcome}`, async () => {
+      const producer = await CLIENTS[name](cluster).producer();
+      await producer.send('first');
+      const fault = cluster.faults.on({ api: 'Produce' }).error('NOT_ENOUGH_REPLICAS').times(1);
+      await check(producer.send('retried'));
+      assert.equal(fault.hits, 1);
+      await producer.close();
+    });
+
+  // kafkajs keeps setting a timer with a negative delay, so advancing the clock of node:test would not return.
+  testRetry('kafkajs', 'waits', assertWaits);
+  testRetry('facade', 'waits', assertWaitsForFakeClock);
+  testRetry('native', 'waits', assertWaitsForFakeClock);
+  testRetry('test kit', 'runs', (sent) => sent);
+
+  for (const name of ['kafkajs', 'facade', 'test kit']) {
+    testFaked(`${name}: a running consumer commits`, async () => {
+      await orders().produce({ value: 'a' });
+      const consumer = await CLIENTS[name](cluster).consume(() => {});
+      await cluster.group('billing').shouldHaveNoLag({ topics: ['orders'] });
+      await consumer.close();
+    });
+  }
+
+  testFaked('native: an automatic commit waits', async () => {
+    await orders().produce({ value: 'a' });
+    const consumer = await CLIENTS.native(cluster, { autoCommitIntervalMs: 50 }).consume(() => {});
+    await assertWaitsForFakeClock(cluster.group('billing').shouldHaveNoLag({ topics: ['orders'] }));
+    await consumer.close();
+  });
+
+  testFaked('native: a send with lingerMs waits', async () => {
+    const producer = await CLIENTS.native(cluster, { lingerMs: 50 }).producer();
+    await assertWaitsForFakeClock(producer.send('a'));
+    await producer.close();
+  });
+
+  testFaked('native: a ZooKeeper client writes and reads', async () => {
+    const client = await connectZooKeeper({ connectString: cluster.zookeeperConnect });
+    await client.create('/ready', Buffer.from('yes'));
+    assert.equal(String((await client.getData('/ready')).data), 'yes');
+    await client.close();
+  });
+
+  for (const name of ['kafkajs', 'facade', 'native']) {
+    test(`${name}: a consumer reads from the cluster of globalSetup`, async () => {
+      const client = CLIENTS[name]({ bootstrapServers: process.env.KAFKA_BROKERS });
+      const producer = await client.producer();
+      await producer.send(name);
+      await producer.close();
+      const values = new EventEmitter();
+      const [, consumer] = await Promise.all([
+        once(values, name),
+        client.consume((value) => void values.emit(value)),
+      ]);
+      await consumer.close();
+    });
+  }
+};
