@@ -71,15 +71,19 @@ it('a consumer that starts at the end looks it up on the connection for its fetc
     assert.equal(mock.callCount(), 2);
   }));
 
-it('a lookup of the end is retried on the shared connection if a second one is refused', (t) =>
-  tell(async ({ servers: { sim }, consumer }) => {
-    const reader = consumer();
-    reader.assign(NUMBERS);
-    await reader.poll({ timeoutMs: 2100 });
-    const { mock } = t.mock.method(sim.host('client').env.net, 'connect', async () => {
-      throw Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
-    });
-    reader.seekToEnd();
-    assert.equal(await reader.position({ topic: 'numbers', partition: 0 }), 0);
-    assert.equal(mock.callCount(), 1);
-  }));
+for (const [fate, connect] of [
+  ['is refused', () => Promise.reject(Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }))],
+  ['gets no response', () => new Promise(() => undefined)],
+] as const)
+  it(`a lookup of the end waits only for the fetch if a second connection ${fate}`, (t) =>
+    tell(async ({ servers: { sim }, consumer }) => {
+      const reader = consumer();
+      reader.assign(NUMBERS);
+      await reader.poll({ timeoutMs: 2100 });
+      const { mock } = t.mock.method(sim.host('client').env.net, 'connect', connect);
+      const startedMs = sim.nowMs;
+      reader.seekToEnd();
+      assert.equal(await reader.position({ topic: 'numbers', partition: 0 }), 0);
+      assert.ok(sim.nowMs - startedMs <= 500);
+      assert.equal(mock.callCount(), 1);
+    }));
