@@ -15,4 +15,6 @@ export interface ConsoleStartOptions {
   token?: string | undefined;
   /** An external schema registry, instead of the built-in one. */
   schemaRegistry?: SchemaRegistryOptions | undefined;
+  /** @internal Command lines for the overview of a cluster without topics. */
+  suggestedCommands?: (() => Promise<readonly string[]>) | undefined;
 }

@@ -5,6 +5,7 @@ import { javaListen } from '../../env/node/java-listen.ts';
 import { closeOnSignal, tuneEngineForBroker } from '../../env/node/processes.ts';
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
+import type { Broker } from '../../kafka/server/broker.ts';
 import { directProperties } from '../common/java-flags.ts';
 import { startPauseMonitor } from '../process/pause-monitor.ts';
 import { AdditionalBrokers } from './additional-brokers.ts';
@@ -16,6 +17,7 @@ import { consoleOfFlags, consoleReport, type StartConsoleFlags } from './start-c
 import { type MetricsFlags, metricsOfFlags } from './start-metrics.ts';
 import { type RegistryFlags, registryOfFlags } from './start-registry.ts';
 import { type SecureFlags, securityFacts, securityLines, securityOfFlags } from './start-secure.ts';
+import { suggestCommands } from './start-suggestions.ts';
 import { type CommonFlags, EXIT, type SubcommandContext } from './subcommand.ts';
 
 interface StartFlags
@@ -59,6 +61,12 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
     startWorker = start;
   };
   const serverEnv = createNodeEnv({ logLevel: flags.logLevel });
+  let broker: Broker;
+  const suggestedCommands = (): Promise<string[]> => {
+    const { bootstrapServers, security } = servers;
+    const client = security ? { bootstrapServers } : broker.security.localClient(bootstrapServers);
+    return suggestCommands(client, security?.directory, config);
+  };
   const servers: Servers = await start({
     zookeeper:
       flags.zookeeperConnect === undefined
@@ -69,12 +77,15 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
     host: flags.host,
     security: securityOfFlags(flags),
     schemaRegistry: registryOfFlags(flags),
-    console: ofConsole,
+    console: ofConsole && { ...ofConsole, suggestedCommands },
     connect: ofConnect !== undefined && { ...ofConnect, defer },
     metrics: metricsOfFlags(flags),
     logLevel: flags.logLevel,
     brokerCount: flags.brokers,
-    onBroker: flags.onBroker,
+    onBroker: (started) => {
+      broker = started;
+      flags.onBroker?.(started);
+    },
     listen: javaListen(serverEnv, directProperties('streamkeeper')),
     onFatal: (reason) => {
       output.error('FATAL', reason);
@@ -135,6 +146,9 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
     },
   );
   tuneEngineForBroker();
+  const commands = output.showsProgress ? await suggestedCommands() : [];
+  if (commands.length > 0)
+    output.remark(['\nTo produce and consume a record, run in another terminal:', ...commands].join('\n  '));
   return EXIT.ok;
 }
 

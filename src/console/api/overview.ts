@@ -117,6 +117,7 @@ export const overviewCalls = {
   overview: read(nothing).gives<Overview>(),
   reachability: read(nothing).gives<Reachability>(),
   lowDisks: read(nothing).gives<readonly LowDisk[]>(),
+  suggestedCommands: read(nothing).gives<readonly string[]>(),
   throughput: read(nothing).gives<Throughput>(),
   keeperServers: read(nothing).gives<readonly KeeperServer[]>(),
   keeperMembers: read(nothing).gives<readonly KeeperMember[]>(),

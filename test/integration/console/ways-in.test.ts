@@ -24,6 +24,7 @@ it('an embedded console serves its page and the servers beside it', async () => 
   const caller = new ConsoleCaller(consoleUrl);
   assert.equal((await caller.call('overview', {})).brokers[0]?.address, open.bootstrapServers);
   assert.equal((await caller.call('about', {})).isReadOnly, true);
+  assert.deepEqual(await caller.call('suggestedCommands', {}), []);
 });
 
 it('a port that was asked for and is taken ends the start', async () => {

@@ -21,12 +21,13 @@ const MAX_TROUBLED = 50;
 const DISKS_TIMEOUT_MS = 3000;
 
 export function overviewHandlers(deps: AreaDependencies): Handlers<typeof overviewCalls> {
-  const { env, clusters, closing } = deps;
+  const { env, clusters, closing, options } = deps;
   const sampler = new ThroughputSampler(env.clock);
   return {
     overview: (_, signal) => overviewOf(clusters.admin(), signal),
     reachability: (_, signal) => reachabilityOf(clusters, signal),
     lowDisks: (_, signal) => lowDisksOf(clusters.admin(), signal),
+    suggestedCommands: async () => options.suggestedCommands?.() ?? [],
     // All viewers share a sample, so one page's disconnect must not abort it.
     throughput: () => sampler.read(clusters.admin(), closing),
     ...zooKeeperHandlers(deps),

@@ -15,6 +15,7 @@ import { type Column, Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
 import { LowDisks } from './low-disks.tsx';
 import { Keepers, Raft } from './quorums.tsx';
+import { Suggestions } from './suggestions.tsx';
 import { t } from './texts.ts';
 import { ZnodeLink } from './znode-link.tsx';
 
@@ -104,6 +105,7 @@ function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }
         </p>
       )}
       <LowDisks />
+      {overview.topics === internalTopics && <Suggestions />}
       <div class="cards">
         <Chart title={t.recordsIn} points={points('recordsPerSecond')} format={count} />
         <Chart title={t.bytesIn} points={points('bytesPerSecond')} format={bytes} isBytes />

@@ -8,6 +8,10 @@ export const t = texts({
   broker: ['Broker', 'Broker'],
   brokers: ['Brokers', 'Broker'],
   noBrokers: ['No broker is online.', '没有正在服务的 Broker。'],
+  noTopicsYet: [
+    'There are no topics yet. To produce and consume a record, run on the broker’s machine:',
+    '还没有主题。要生产并消费一条消息，请在 Broker 所在的机器上运行：',
+  ],
   missing: [
     (ids: string) => `Offline, with replicas assigned: ${ids}`,
     (ids: string) => `持有副本但未在服务：${ids}`,
