@@ -25,9 +25,8 @@ export async function describeGroups(context: SubcommandContext<ConnectionFlags>
     return error === null ? [] : [{ name, error }];
   });
   const groups: Described[] = [];
-  for (const outcome of outcomes.values()) {
-    if (!(outcome instanceof KafkaError)) groups.push(await described(admin, outcome, signal));
-  }
+  const found = [...outcomes.values()].flatMap((outcome) => (outcome instanceof KafkaError ? [] : [outcome]));
+  for (const group of found) groups.push(await described(admin, group, signal));
   output.result({ groups, errors }, () => {
     for (const [index, group] of groups.filter(({ state }) => state !== 'Dead').entries()) {
       if (index > 0) output.line();
@@ -36,6 +35,7 @@ export async function describeGroups(context: SubcommandContext<ConnectionFlags>
     for (const { error } of errors) output.error(error.code, error.message);
   });
   for (const group of groups) warnBeyondEnd(output, group);
+  for (const group of found) warnOfIdleMembers(output, group);
   return errors.length > 0 ? EXIT.failed : EXIT.ok;
 }
 
@@ -61,6 +61,16 @@ function warnBeyondEnd(output: Output, { group, partitions }: Described): void {
   output.warn(
     `the offset of group ${group} is beyond the end of ${beyond.map(partitionKey).join(', ')}, so it can skip the next records: move it with "group reset"`,
   );
+}
+
+function warnOfIdleMembers(output: Output, { groupId, members }: FoundGroup): void {
+  const idle = members.filter(({ assignment }) => assignment.length === 0);
+  // No member has partitions during a classic rebalance, or in a group of Connect workers.
+  if (idle.length === members.length) return;
+  for (const { memberId, clientHost } of idle)
+    output.warn(
+      `member ${memberId} (${clientHost}) of group ${groupId} is idle: no partition is assigned to it`,
+    );
 }
 
 function print(output: Output, group: Described): void {

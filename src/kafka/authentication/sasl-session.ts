@@ -21,6 +21,7 @@ import {
   SaslAuthenticateResponse,
 } from '../../wire/kafka/messages/36-sasl-authenticate.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
+import { otherProtocolHint } from '../../wire/other-protocol.ts';
 import {
   type ApiVersionsResponder,
   servesApiVersions,
@@ -259,10 +260,11 @@ export class SaslSession {
 /** Builds the failure for an oversized authentication frame, from its first bytes. */
 export function oversized(start: Buffer, { maxFrameBytes }: ListenerSasl): LoginFailure {
   const speaksTls = start.length >= 2 && start.readUInt16BE(0) === 0x1603;
+  const hint = start.length < 4 ? '' : otherProtocolHint(start.readInt32BE(0));
   return failure(
     speaksTls
       ? "the client uses TLS, but this listener does not: set the client's security.protocol"
-      : `a frame is longer than sasl.server.max.receive.size (${maxFrameBytes})`,
+      : `a frame is longer than sasl.server.max.receive.size (${maxFrameBytes})${hint}`,
   );
 }
 

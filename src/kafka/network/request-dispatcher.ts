@@ -79,7 +79,12 @@ export class RequestDispatcher {
     if (apiVersion < handler.minVersion || apiVersion > handler.maxVersion) {
       if (apiKey === ApiKey.ApiVersions)
         return this.encode(api, handler, header, unsupportedApiVersions(), 0);
-      throw new MalformedError(`${api.name} version ${apiVersion} is not supported`);
+      const { minVersion, defaultMinVersion = minVersion } = handler;
+      const remedy =
+        apiVersion >= defaultMinVersion && apiVersion < minVersion
+          ? ` with streamkeeper.kafka.version=4.3: make the client use version ${minVersion} or later, or remove that setting`
+          : '';
+      throw new MalformedError(`${api.name} version ${apiVersion} is not supported${remedy}`);
     }
     const request = handler.request.at(apiVersion).read(reader);
     const { correlationId, clientId } = header;

@@ -1,3 +1,5 @@
+import { likelyCauseSince } from '../../base/outage-log.ts';
+import { isError } from '../../base/realm.ts';
 import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
 import { parentOf, withRetries } from '../../clients/zookeeper/core/retry.ts';
 import type { ZooKeeperSecurity } from '../../clients/zookeeper/core/security.ts';
@@ -38,11 +40,16 @@ async function connect(
   { connectString, sessionTimeoutMs, connectTimeoutMs, security = {} }: ZooKeeperOptions,
   more: Partial<ZooKeeperClientOptions> = {},
 ): Promise<ZooKeeperClient> {
+  const startMs = env.clock.monotonicMs();
   const timer = env.timers.after(SILENT_MS, () => {
-    env.log.warn('waiting for ZooKeeper: check that it is running and that zookeeper.connect is correct', {
-      connectString,
-      connectTimeoutMs,
-    });
+    const cause = likelyCauseSince(env.log, startMs);
+    env.log.warn(
+      `waiting for ZooKeeper: check that it is running and that zookeeper.connect is correct${cause}`,
+      {
+        connectString,
+        connectTimeoutMs,
+      },
+    );
   });
   try {
     return await ZooKeeperClient.connect(env, {
@@ -52,6 +59,11 @@ async function connect(
       security,
       ...more,
     });
+  } catch (error) {
+    // A failed start prints only the message.
+    if (isError(error) && isError(error.cause) && !error.message.includes(error.cause.message))
+      error.message += ` (${error.cause.message})`;
+    throw error;
   } finally {
     timer.cancel();
   }

@@ -1,6 +1,7 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { otherProtocolHint } from '../other-protocol.ts';
 
 /**
  * The wire format of election connections (QuorumCnxManager and FastLeaderElection in 3.9), which is not
@@ -51,6 +52,8 @@ export function decodeInitialMessage(
   const reader = new ByteReader(received);
   if (reader.remaining < LONG_BYTES) return undefined;
   const first = reader.bigint64();
+  const hint = otherProtocolHint(received.readInt32BE(0));
+  if (hint !== '') throw new MalformedError(`invalid initial message${hint}`);
   // Servers before 3.5 send their id and nothing else.
   if (first >= 0n) {
     return { message: { serverId: serverIdFrom(first), addresses: undefined }, byteLength: LONG_BYTES };

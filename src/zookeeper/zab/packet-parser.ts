@@ -1,5 +1,6 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { otherProtocolHint } from '../../wire/other-protocol.ts';
 import { QuorumPacket } from '../../wire/zookeeper/quorum.ts';
 
 const TYPE_AND_ZXID_BYTES = 12;
@@ -86,7 +87,9 @@ export class PacketParser {
   private lengthAt(bytes: Buffer, offset: number, limit: number): number {
     const length = bytes.readInt32BE(offset);
     if (length < -1 || length > limit) {
-      throw new MalformedError(`invalid length ${length}, the maximum is ${limit}`);
+      throw new MalformedError(
+        `invalid length ${length}, the maximum is ${limit}${otherProtocolHint(bytes.readInt32BE(0))}`,
+      );
     }
     return Math.max(length, 0);
   }

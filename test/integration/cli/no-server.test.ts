@@ -39,7 +39,7 @@ describe('commands whose servers do not respond', { timeout: 60_000 }, () => {
     [
       'streamkeeper',
       ['start', '--memory', '--kafka-port', '0', '--zookeeper-connect', NOBODY],
-      /"level":"warn".*"text":"waiting for ZooKeeper: check that it is running and that zookeeper\.connect is correct"/,
+      /"level":"warn".*"text":"waiting for ZooKeeper: check that it is running and that zookeeper\.connect is correct \(.*ECONNREFUSED/,
     ],
     [
       'kafka-topics.sh',

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkGroups } from '../../../src/cli/doctor/groups.ts';
+import { describeGroups } from '../../../src/cli/subcommands/describe-group.ts';
 import { listGroups } from '../../../src/cli/subcommands/group.ts';
 import { Output } from '../../../src/cli/subcommands/output.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
 const SETTINGS = { 'offsets.topic.num.partitions': '2', 'offsets.topic.replication.factor': '1' };
@@ -51,4 +53,26 @@ test('group list warns only while a partition of the offsets topic is offline', 
     await cluster.stop(2);
     await cluster.sim.advance(1000);
     assert.match(await warnings(), /1 of the 2 partitions of __consumer_offsets have no leader/);
+  }));
+
+test('group describe names a member as idle if only other members have partitions', () =>
+  withCluster(async (cluster) => {
+    const { env } = cluster.sim.host('app');
+    const join = (groupId: string, clientId: string) =>
+      new Consumer(env, { bootstrapServers: SERVER, groupId, clientId });
+    await using first = join('readers', 'first');
+    await using second = join('readers', 'second');
+    await using unassigned = join('others', 'unassigned');
+    first.subscribe(['orders']);
+    second.subscribe(['orders']);
+    unassigned.subscribe(/missing/);
+    await Promise.all([first, second, unassigned].map((consumer) => consumer.poll({ timeoutMs: 15_000 })));
+    const lines: string[] = [];
+    const out = { isTerminal: false, write: () => true };
+    const err = { isTerminal: false, write: (text: unknown) => lines.push(String(text)) > 0 };
+    const output = new Output({ json: false, out, err, environment: {} });
+    const { signal } = new AbortController();
+    const args = ['readers', 'others'];
+    assert.equal(await describeGroups({ env, output, flags: { bootstrapServer: SERVER }, args, signal }), 0);
+    assert.match(lines.join(''), /^warning: member second-\S+ \(\S+\) of group readers is idle: .*\n$/);
   }));

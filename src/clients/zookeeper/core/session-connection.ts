@@ -9,6 +9,7 @@ import type { Connection } from '../../../env/net.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { TlsError } from '../../../env/tls.ts';
 import { NO_BYTES, type SaslClient } from '../../../security/sasl/common/exchange.ts';
+import { otherProtocolHint } from '../../../wire/other-protocol.ts';
 import { type Handshake, readConnectResponse } from '../../../wire/zookeeper/connect.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
 import { FrameAssembler } from '../../../wire/zookeeper/frame-assembler.ts';
@@ -377,5 +378,7 @@ export class SessionConnection {
 
 function checkResponseLength(length: number, maxBytes: number): number {
   if (length >= 0 && length <= maxBytes) return length;
-  throw new MalformedError(`invalid frame length ${length}: at most ${maxBytes} bytes are accepted`);
+  throw new MalformedError(
+    `invalid frame length ${length}: at most ${maxBytes} bytes are accepted${otherProtocolHint(length)}`,
+  );
 }

@@ -63,6 +63,8 @@ export interface Handler {
   /** Supported version range, as advertised by ApiVersions. */
   readonly minVersion: number;
   readonly maxVersion: number;
+  /** The `minVersion` that applies without `streamkeeper.kafka.version=4.3`. Present only with that setting. */
+  readonly defaultMinVersion?: number;
   /**
    * The first version that is served only if `streamkeeper.api.versions` is 4.3. If it is `minVersion`, that
    * applies to the whole API.
@@ -116,5 +118,6 @@ export function withoutOldVersions(
   return handlers.map((each) => ({
     ...each,
     minVersion: minVersions.get(each.request.key) ?? each.minVersion,
+    defaultMinVersion: each.minVersion,
   }));
 }

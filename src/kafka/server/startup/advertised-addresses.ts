@@ -35,7 +35,10 @@ export async function checkAdvertisedAddresses(
       );
     }
     if (isFirst)
-      env.log.warn('waiting for the session that has registered this address to expire', { ...taken });
+      env.log.warn('waiting for the session that has registered this address to expire', {
+        ...taken,
+        advice: 'if that broker is running, give this one advertised.listeners of its own',
+      });
     await new Promise<void>((resolve) => void env.timers.after(POLL_INTERVAL_MS, resolve));
   }
 }

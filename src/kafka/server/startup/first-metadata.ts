@@ -31,7 +31,10 @@ export function firstMetadata(
         fields,
       );
     } else {
-      env.log.warn('waiting for metadata from the controller', fields);
+      env.log.warn('waiting for metadata from the controller', {
+        ...fields,
+        advice: 'if this lasts, check that the controller can reach advertised.listeners',
+      });
     }
   };
   return new Promise((resolve) => {

@@ -397,7 +397,8 @@ class ConfigReader {
       const known = [...quorum.members.keys()].join(', ');
       throw new ZooKeeperConfigError(
         `${dataDir}/myid says ${serverId}, but only the servers ${known} are configured: ` +
-          `correct it, or add a line server.${serverId}`,
+          `correct it, or add a line server.${serverId}. If reconfig has removed this server, keep its myid: ` +
+          'to rejoin, it needs that line and then reconfig -add',
       );
     }
     if (!this.ensembleValue('multiAddress.enabled', false)) {

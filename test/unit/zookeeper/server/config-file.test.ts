@@ -372,7 +372,7 @@ describe('zoo.cfg', () => {
         'a myid without a line',
         lines,
         { '/zk/myid': '7' },
-        /\/zk\/myid says 7, but only the servers 1, 2, 3, 4 are configured: correct it, or add a line server\.7/,
+        /\/zk\/myid says 7, but only the servers 1, 2, 3, 4 are configured: correct it, or add a line server\.7\. If reconfig has removed this server, keep its myid: to rejoin/,
       ],
       [
         'several addresses that are not switched on',

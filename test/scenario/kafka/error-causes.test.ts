@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { inspect } from 'node:util';
+import { unreachableText } from '../../../src/cli/doctor/addresses.ts';
+import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+
+const logged = ({ sim }: ClusterSimulation, start: string) =>
+  inspect(sim.logLines.findLast(({ text }) => text.startsWith(start)));
+
+test('the wait for a taken broker id names broker.id', () =>
+  new ClusterSimulation(1).run(1, async (cluster) => {
+    await assert.rejects(cluster.startBroker(2, { 'broker.id': '1' }));
+    assert.match(logged(cluster, 'waiting for the session'), /another broker\.id/);
+  }));
+
+test('the wait for a taken address names advertised.listeners', () =>
+  new ClusterSimulation(1).run(1, async (cluster) => {
+    cluster.kill(1);
+    await cluster.startBroker(1, { 'broker.id': '2', 'log.dirs': '/other' });
+    assert.match(logged(cluster, 'waiting for the session'), /advertised\.listeners of its own/);
+  }));
+
+test('the wait for metadata names advertised.listeners', () =>
+  new ClusterSimulation(1, { 'zookeeper.session.timeout.ms': '10000' }).run(1, async (cluster) => {
+    cluster.kill(1);
+    await cluster.startBroker(2);
+    assert.match(logged(cluster, 'waiting for metadata'), /can reach advertised\.listeners/);
+  }));
+
+test('an unknown host in zookeeper.connect gives ENOTFOUND in the first warning and in the error', () =>
+  new ClusterSimulation(1).run(0, async (cluster) => {
+    await assert.rejects(
+      cluster.startBroker(1, { 'zookeeper.connect': 'nowhere:2181' }),
+      /accepted a session.*ENOTFOUND/,
+    );
+    assert.match(logged(cluster, 'waiting for ZooKeeper'), /ENOTFOUND/);
+  }));
+
+test('an HTTP server in zookeeper.connect is named once in the error', () =>
+  new ClusterSimulation(1).run(0, async (cluster) => {
+    await cluster.sim.host('web').env.net.listen({ host: 'web', port: 80 }, (connection) => {
+      connection.start({
+        data: () => void connection.write([Buffer.from('HTTP/1.1 400')]),
+        drain() {},
+        close() {},
+      });
+    });
+    await assert.rejects(
+      cluster.startBroker(1, { 'zookeeper.connect': 'web:80' }),
+      (error: Error) => error.message.match(/seems to use HTTP/g)?.length === 1,
+    );
+  }));
+
+for (const [version, expected] of [
+  [0, /version 0 is not supported with streamkeeper\.kafka\.version=4\.3: .* version 3 or later/],
+  [-1, /version -1 is not supported'/],
+  [99, /version 99 is not supported'/],
+] as const) {
+  test(`the refusal of Produce version ${version} names the setting only if that has removed it`, () =>
+    new ClusterSimulation(1, { 'streamkeeper.kafka.version': '4.3' }).run(1, async (cluster) => {
+      const frame = Buffer.alloc(15);
+      frame.writeInt32BE(frame.length - 4);
+      frame.writeInt16BE(version, 6);
+      const connection = await cluster.sim.host('client').env.net.connect({ host: 'broker-1', port: 9092 });
+      connection.start({ data() {}, drain() {}, close() {} });
+      connection.write([frame]);
+      await cluster.sim.advance(100);
+      assert.match(logged(cluster, 'closing a connection'), expected);
+    }));
+}
+
+test('EHOSTUNREACH names a firewall and a stopped host', () => {
+  const error = Object.assign(new Error('cannot connect'), { code: 'EHOSTUNREACH' });
+  assert.match(unreachableText({ host: 'broker-1', port: 9092 }, error), /firewall.*host is down.*container/);
+});
