@@ -26,6 +26,8 @@ export interface Streams {
 /** The environment of a command. The lab's terminal sets every field. An absent one is that of this process. */
 export interface ToolEnv extends PatternEnv {
   readonly streams?: Streams;
+  /** The terminal shows its own translated hints, so the command prints none. */
+  readonly showsOwnHints?: boolean;
   readonly variables?: Readonly<Record<string, string>>;
   readonly configSources?: ConfigSources;
 }

@@ -152,6 +152,7 @@ export class Job {
       tls: NO_TLS,
       net: this.deps.addresses.restrict(net, explain),
       streams: this.createStreams(),
+      showsOwnHints: true,
       variables: {},
       compileRegExp: this.compileRegExp,
       configSources: { readFile: (path) => disk.readFile(path), variable: () => undefined },

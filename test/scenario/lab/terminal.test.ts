@@ -174,6 +174,15 @@ test('a command prints its usage, warnings and errors in its tab', async () => {
     assert.match(await tab.run(line), expected, line);
 });
 
+test("the console producer does not repeat the lab's hint about sticky partitioning", async () => {
+  const tab = await openTab();
+  await tab.run(`${TOPICS} --create --topic sticky --partitions 2`);
+  await tab.enter(`${PRODUCER} --topic sticky\n${'apples\n'.repeat(6)}`);
+  await eventually('the producer', async () => (await tab.view()).prompt === '>');
+  await lab.advance(3000);
+  assert.equal(await tab.stop('Ctrl-D'), '[stickyPartition]');
+});
+
 test('pasted lines go to the shell or to the running command, in order', async () => {
   const tab = await openTab();
   await tab.enter(
