@@ -6,6 +6,7 @@ import { closeOnSignal, tuneEngineForBroker } from '../../env/node/processes.ts'
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
 import type { Broker } from '../../kafka/server/broker.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import { directProperties } from '../common/java-flags.ts';
 import { startPauseMonitor } from '../process/pause-monitor.ts';
 import { AdditionalBrokers } from './additional-brokers.ts';
@@ -62,7 +63,8 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
   };
   const serverEnv = createNodeEnv({ logLevel: flags.logLevel });
   let broker: Broker;
-  const suggestedCommands = (): Promise<string[]> => {
+  const suggestedCommands = async (): Promise<string[]> => {
+    if (![...broker.metadata.image.topics()].every(({ name }) => isInternalTopic(name))) return [];
     const { bootstrapServers, security } = servers;
     const client = security ? { bootstrapServers } : broker.security.localClient(bootstrapServers);
     return suggestCommands(client, security?.directory, config);

@@ -43,7 +43,7 @@ it('on a terminal, start --secure suggests commands that work in a shell', async
   }
 });
 
-it('without a terminal, only the console suggests commands', async (t) => {
+it('without a terminal, only the console suggests commands, until a topic exists', async (t) => {
   const logFile = join(directoryFor(t), 'log');
   const daemon = new Daemon(process.execPath, [...START, '--memory'], { logFile });
   try {
@@ -53,6 +53,8 @@ it('without a terminal, only the console suggests commands', async (t) => {
       commands.map((line) => line.replace(/.*streamkeeper\S? /, '')),
       [`produce first-topic hello -b ${address}`, `consume first-topic --exit -b ${address}`],
     );
+    execSync(commands[0] ?? '', { stdio: 'pipe', timeout: 60_000 });
+    assert.deepEqual(await new ConsoleCaller(url).call('suggestedCommands', {}), []);
   } finally {
     await daemon.stop();
   }
