@@ -1,6 +1,7 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
+import { otherProtocolHint } from '../../base/other-protocol.ts';
 import type { Clock } from '../../env/clock.ts';
 import {
   invalidCredentials,
@@ -21,7 +22,6 @@ import {
   SaslAuthenticateResponse,
 } from '../../wire/kafka/messages/36-sasl-authenticate.ts';
 import type { Draft, Infer, Message } from '../../wire/kafka/schema/index.ts';
-import { otherProtocolHint } from '../../wire/other-protocol.ts';
 import {
   type ApiVersionsResponder,
   servesApiVersions,

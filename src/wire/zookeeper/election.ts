@@ -1,7 +1,7 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { otherProtocolHint } from '../other-protocol.ts';
+import { otherProtocolHint } from '../../base/other-protocol.ts';
 
 /**
  * The wire format of election connections (QuorumCnxManager and FastLeaderElection in 3.9), which is not

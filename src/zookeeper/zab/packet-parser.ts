@@ -1,6 +1,6 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { otherProtocolHint } from '../../wire/other-protocol.ts';
+import { otherProtocolHint } from '../../base/other-protocol.ts';
 import { QuorumPacket } from '../../wire/zookeeper/quorum.ts';
 
 const TYPE_AND_ZXID_BYTES = 12;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { otherProtocolHint } from '../../../src/base/other-protocol.ts';
 import { oversized } from '../../../src/kafka/authentication/sasl-session.ts';
 import { FrameSplitter } from '../../../src/wire/kafka/frame.ts';
-import { otherProtocolHint } from '../../../src/wire/other-protocol.ts';
 import { decodeInitialMessage } from '../../../src/wire/zookeeper/election.ts';
 import { FrameAssembler } from '../../../src/wire/zookeeper/frame-assembler.ts';
 import { PacketParser } from '../../../src/zookeeper/zab/packet-parser.ts';
