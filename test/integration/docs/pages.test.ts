@@ -5,9 +5,6 @@ import { find } from '../../support/docs/page.ts';
 
 /** All blocks that are shown but not run. Each is an untested claim, so keep this list short. */
 const NOT_RUN = [
-  'README.md: installs and builds the repository',
-  'README.md: runs all tests',
-  'README.zh-CN.md: makes the package and installs it on the machine',
   'docs/testing/python.md: needs Python',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',

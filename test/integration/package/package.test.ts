@@ -319,9 +319,9 @@ describe('the packed package', { timeout: 240_000 }, () => {
     assert.deepEqual(missing, []);
   });
 
-  it('has a README that names every entry point', () => {
-    const readme = String(files.get('package/README.md'));
-    for (const entry of entries) assert.ok(readme.includes(`| \`${entry}\` |`), entry);
+  it('has a reference page that names every entry point', () => {
+    const page = String(files.get('package/docs/reference/api.md'));
+    for (const entry of entries) assert.ok(page.includes(`| \`${entry}\` |`), entry);
   });
 
   it('is understood by a strict TypeScript project', () => {

@@ -10,6 +10,8 @@ export type Directive =
   | { readonly kind: 'in'; readonly name: string }
   /** The commands exit with this code instead of 0. */
   | { readonly kind: 'exits'; readonly code: number }
+  /** Before the commands, the reader kills this broker on the lab's page, and skips its session timeout. */
+  | { readonly kind: 'kills'; readonly broker: number }
   /** The commands are retried until their output matches. */
   | { readonly kind: 'eventually' }
   /** The program continues the previous `ts` block. */
@@ -91,7 +93,7 @@ function readDirective(page: string, comment: { text: string; line: number }): D
   const text = comment.text.replace(/^<!--\s*/, '').replace(/\s*-->\s*$/, '');
   const before = /^before:\n(.*)$/s.exec(text);
   if (before !== null) return { kind: 'before', code: before[1] ?? '', line: where.line + 1 };
-  const [, word = '', value = ''] = /^(not run|stays|in|exits|needs):\s*(.*)$/s.exec(text) ?? [];
+  const [, word = '', value = ''] = /^(not run|stays|in|exits|kills|needs):\s*(.*)$/s.exec(text) ?? [];
   if (word !== '' && value === '') throw new PageError(where, `"${word}:" needs a value`);
   switch (word) {
     case 'not run':
@@ -102,6 +104,8 @@ function readDirective(page: string, comment: { text: string; line: number }): D
       return { kind: 'in', name: value };
     case 'exits':
       return { kind: 'exits', code: Number(value) };
+    case 'kills':
+      return { kind: 'kills', broker: Number(value) };
     case 'needs':
       return { kind: 'needs', server: value };
   }

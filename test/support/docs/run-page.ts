@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Workspace } from '../../../tools/workspace.ts';
 import { ROOT } from '../paths.ts';
+import { inClone, startsInClone } from './clone.ts';
 import { type Block, isRun, readBlocks } from './page.ts';
 import { Transcript } from './transcript.ts';
 
@@ -54,7 +55,7 @@ export async function runPage(
         { page, line: 0, language: 'text', text: READY, directives: [] },
       ]);
     }
-    await transcript.run(blocks);
+    await transcript.run(startsInClone(blocks) ? inClone(workspace, first.page, blocks) : blocks);
   } finally {
     await transcript.close();
   }

@@ -27,6 +27,17 @@ process.stdin.pipe(socket, { end: false });
 socket.pipe(process.stdout);
 `;
 
+/** Sends the requests of the lab's Kill and Skip buttons. Its argument is the broker's id. */
+const KILL_BROKER = `
+async function call(name, input) {
+  const request = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(input) };
+  const response = await fetch("http://127.0.0.1:8181/api/" + name, request);
+  if (!response.ok) throw new Error(await response.text());
+}
+await call("lab.control", { role: "broker", id: Number(process.argv[1]), action: "kill" });
+await call("lab.skip", {});
+`;
+
 /** A program that the page has left running. */
 interface Staying {
   readonly child: ChildProcess;
@@ -125,6 +136,11 @@ export class Transcript {
   }
 
   private async runCommands(block: Block, shown: Block | undefined): Promise<void> {
+    const kills = find(block, 'kills');
+    if (kills !== undefined) {
+      const text = `node --input-type=module -e '${KILL_BROKER}' ${kills.broker}\n`;
+      await this.runCommands({ ...block, text, directives: [] }, undefined);
+    }
     const stays = find(block, 'stays');
     if (stays !== undefined) {
       const staying = this.begin(block);
