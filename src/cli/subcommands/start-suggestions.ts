@@ -7,7 +7,7 @@ const TOPIC = 'first-topic';
 
 /**
  * Command lines that produce and consume a record, for the terminal and the console. There are none if the user's
- * own settings secure the listeners, because no client file exists.
+ * own settings secure the broker, because no client file exists.
  */
 export async function suggestCommands(
   { bootstrapServers, securityConfig }: ClusterOptions,
@@ -18,6 +18,7 @@ export async function suggestCommands(
   const connection = ['-b', String(bootstrapServers)];
   if (securityDirectory !== undefined)
     connection.push('--command-config', resolve(securityDirectory, 'users', 'admin', 'client.properties'));
+  else if (settings['authorizer.class.name']) return [];
   const subcommands = [
     ['produce', TOPIC, 'hello'],
     ['consume', TOPIC, '--exit'],

@@ -37,7 +37,8 @@ export async function checkAdvertisedAddresses(
     if (isFirst)
       env.log.warn('waiting for the session that has registered this address to expire', {
         ...taken,
-        advice: 'if that broker is running, give this one advertised.listeners of its own',
+        advice:
+          'this is normal after a crash; if that broker is running, give this one advertised.listeners of its own',
       });
     await new Promise<void>((resolve) => void env.timers.after(POLL_INTERVAL_MS, resolve));
   }
