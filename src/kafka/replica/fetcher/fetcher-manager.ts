@@ -2,9 +2,10 @@ import { javaAbs, javaStringHash } from '../../../base/java-hash.ts';
 import type { Env } from '../../../env/env.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { Broker } from '../../metadata/model.ts';
+import type { FetcherSettings } from './fetcher-settings.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LeaderPort } from './leader-port.ts';
-import { type FetcherSettings, ReplicaFetcher } from './replica-fetcher.ts';
+import { ReplicaFetcher } from './replica-fetcher.ts';
 
 export interface FetchersOptions extends FetcherSettings {
   /** The current `num.replica.fetchers`: fetchers per leader. */

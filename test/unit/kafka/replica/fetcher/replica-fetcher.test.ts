@@ -3,12 +3,10 @@ import { describe, it } from 'node:test';
 import { replicationProtocol } from '../../../../../src/kafka/config/replication-protocol.ts';
 import { type Broker, zeroUuid } from '../../../../../src/kafka/metadata/model.ts';
 import { Fetchers, isElsewhere } from '../../../../../src/kafka/replica/fetcher/fetcher-manager.ts';
+import type { FetcherSettings } from '../../../../../src/kafka/replica/fetcher/fetcher-settings.ts';
 import type { FollowedPartition } from '../../../../../src/kafka/replica/fetcher/followed-partition.ts';
 import type { LeaderPort } from '../../../../../src/kafka/replica/fetcher/leader-port.ts';
-import {
-  type FetcherSettings,
-  ReplicaFetcher,
-} from '../../../../../src/kafka/replica/fetcher/replica-fetcher.ts';
+import { ReplicaFetcher } from '../../../../../src/kafka/replica/fetcher/replica-fetcher.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 import { BATCH_BYTES, corrupted, logBed, replicatedBatch } from '../../../../support/kafka/log-bed.ts';
 import { PartitionBed } from '../../../../support/kafka/partition-bed.ts';
