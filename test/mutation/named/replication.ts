@@ -61,8 +61,8 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
     edits: [
       {
         file: LEADERSHIP,
-        from: 'const { maximal } = this.current;',
-        to: 'const maximal = new Set(this.current.change?.isr.map((each) => each.brokerId) ?? this.current.isr);',
+        from: 'this.current.maximal.has(id) ||',
+        to: 'new Set(this.current.change?.isr.map((each) => each.brokerId) ?? this.current.isr).has(id) ||',
       },
     ],
     tests: [losesRecords(/a shrinking of the ISR/)],
