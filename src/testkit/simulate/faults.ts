@@ -2,7 +2,8 @@ import type { SimHost } from '../../env/sim/sim-host.ts';
 import type { SimNetwork } from '../../env/sim/sim-network.ts';
 import { seconds } from './event-log.ts';
 
-export const FAULT_KINDS = [
+/** Adding a kind to this list would change the faults of every seed. */
+export const DEFAULT_FAULT_KINDS = [
   'kill-process',
   'stop-process',
   'pause-process',
@@ -17,7 +18,9 @@ export const FAULT_KINDS = [
   'cut-off-zookeeper',
 ] as const;
 
-export type FaultKind = (typeof FAULT_KINDS)[number];
+export const FAULT_KINDS: readonly FaultKind[] = [...DEFAULT_FAULT_KINDS, 'stop-broker'];
+
+export type FaultKind = (typeof DEFAULT_FAULT_KINDS)[number] | 'stop-broker';
 
 /** A process or a server. */
 export interface FaultTarget {
@@ -27,6 +30,8 @@ export interface FaultTarget {
   kill(): void;
   bringUp(): void;
   askToStop?(gone: () => void): void;
+  /** Shuts a server down as in a rolling restart. It stays down until `bringUp`. */
+  stopWhenSafe?(onShutdown: () => void): Promise<void>;
 }
 
 export type Role = 'process' | 'broker' | 'zookeeper';
@@ -98,6 +103,14 @@ const stop: Fault['strike'] = ({ victim, report: tell }) => {
   return new Promise((resolve) => victim.askToStop?.(resolve));
 };
 
+const restart: Fault['strike'] = async ({ victim, lastsMs, report }, lasting) => {
+  await victim.stopWhenSafe?.(() =>
+    report(`${victim.name} stops cleanly, and stays down for ${seconds(lastsMs)}`),
+  );
+  await lasting();
+  victim.bringUp();
+};
+
 const pause: Fault['strike'] = async ({ victim, lastsMs, report: tell }, lasting) => {
   tell(`${victim.name} is paused for ${seconds(lastsMs)}`);
   const resume = victim.host.suspend();
@@ -139,6 +152,7 @@ export const FAULTS: Readonly<Record<FaultKind, Fault>> = {
   'lose-answers': { aimsAt: 'process', weight: 4, strike: dropResponses },
   'slow-network': { aimsAt: 'process', weight: 1, strike: slowNetwork },
   'kill-broker': { aimsAt: 'broker', weight: 2, strike: kill },
+  'stop-broker': { aimsAt: 'broker', weight: 2, strike: restart },
   'pause-broker': { aimsAt: 'broker', weight: 1, strike: pause },
   'cut-off-broker': { aimsAt: 'broker', weight: 1, strike: isolate },
   'kill-zookeeper': { aimsAt: 'zookeeper', weight: 1, strike: kill },

@@ -3,7 +3,7 @@ import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../common/layout.ts';
 import type { Faults } from '../faults/faults.ts';
-import { FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
+import { DEFAULT_FAULT_KINDS, FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
 import type { World } from './world.ts';
 
@@ -18,7 +18,7 @@ export interface SimulateOptions<S> extends LayoutOptions {
   readonly firstSeed?: number;
   /** Runs only this seed, and overrides `seeds`. */
   readonly seed?: number;
-  /** The kinds of random faults to allow. Default: all. */
+  /** The kinds of random faults to allow. Default: all except `stop-broker`. */
   readonly faults?: readonly FaultKind[];
   /**
    * Called after `program` to inject faults into selected requests, as on a test cluster. They are lifted
@@ -76,7 +76,7 @@ const MAX_DURATION_MS = 24 * 60 * 60_000;
 
 export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   refuseUnknown('simulate', options, OPTIONS);
-  const { program, rules = () => ({}), faults = FAULT_KINDS, inject, seed } = options;
+  const { program, rules = () => ({}), faults = DEFAULT_FAULT_KINDS, inject, seed } = options;
   if (typeof program !== 'function') throw new TypeError('simulate needs program: (world) => ...');
   if (typeof rules !== 'function')
     throw new TypeError('rules must be a function: (state) => ({ name: rule })');

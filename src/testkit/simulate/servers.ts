@@ -12,9 +12,13 @@ import type { Layout } from '../common/layout.ts';
 import type { MachineName, Machines } from '../common/machines.ts';
 import { type NodeHooks, Nodes } from '../common/nodes.ts';
 import type { FaultTarget } from './faults.ts';
+import { pass } from './stage.ts';
 
 const PORTS = { broker: 9092, zookeeper: 2181, quorum: 2888, election: 3888 } as const;
 const RESTART_AFTER_MS = 500;
+const SYNC_CHECK_INTERVAL_MS = 100;
+/** Request faults can keep a replica out of sync until all other faults are over. */
+const MAX_SYNC_WAIT_MS = 60_000;
 /** The template's files are dated one minute before a run starts. */
 const FIRST_START_EPOCH_MS = Date.UTC(2023, 11, 31, 23, 59);
 
@@ -114,14 +118,23 @@ export class Servers {
     await nodes.startAll('zookeeper');
     await sim.runUntil(() => nodes.hasQuorum);
     await nodes.startAll('broker');
-    await this.agree(
-      (image) =>
-        nodes.blueprint.layout.brokerIds.every((id) => image.broker(id) !== undefined) &&
-        [...image.topics()].every(({ partitions }) =>
-          [...partitions.values()].every(
-            ({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length,
+    await sim.runUntil(() => this.isInSync());
+  }
+
+  private isInSync(): boolean {
+    const { brokerIds } = this.nodes.blueprint.layout;
+    const images = this.nodes.images();
+    return (
+      images.length === brokerIds.length &&
+      images.every(
+        (image) =>
+          brokerIds.every((id) => image.broker(id) !== undefined) &&
+          [...image.topics()].every(({ partitions }) =>
+            [...partitions.values()].every(
+              ({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length,
+            ),
           ),
-        ),
+      )
     );
   }
 
@@ -166,6 +179,16 @@ export class Servers {
       kill: () => {
         this.downed.add(host);
         this.nodes.kill(machine);
+      },
+      stopWhenSafe: async (onShutdown) => {
+        let waitedMs = 0;
+        while (this.downed.size > 0 || (!this.isInSync() && waitedMs < MAX_SYNC_WAIT_MS)) {
+          waitedMs = this.downed.size > 0 ? 0 : waitedMs + SYNC_CHECK_INTERVAL_MS;
+          await pass(this.sim, SYNC_CHECK_INTERVAL_MS);
+        }
+        this.downed.add(host);
+        onShutdown();
+        await this.nodes.stop(machine);
       },
       bringUp: () => {
         this.downed.delete(host);
