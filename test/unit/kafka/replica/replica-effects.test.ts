@@ -302,3 +302,14 @@ describe('an idle partition of a fetch session', () => {
     assert.equal(watches.size, 0);
   });
 });
+
+it('a follower in controlled shutdown fetches only while it is in the ISR', async () => {
+  const { replicas, assign, counts } = await broker();
+  await assign({ leader: 2, isr: [2] });
+  assert.equal(counts.connections, 1);
+  replicas.beginControlledShutdown();
+  await assign({ leader: 2, leaderEpoch: 6 });
+  assert.equal(counts.connections, 1);
+  await assign({ leader: 2, leaderEpoch: 7, isr: [2] });
+  assert.equal(counts.connections, 0);
+});

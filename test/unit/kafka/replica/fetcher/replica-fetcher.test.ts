@@ -10,7 +10,7 @@ import { ReplicaFetcher } from '../../../../../src/kafka/replica/fetcher/replica
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 import { BATCH_BYTES, corrupted, logBed, replicatedBatch } from '../../../../support/kafka/log-bed.ts';
 import { PartitionBed } from '../../../../support/kafka/partition-bed.ts';
-import { B, ME, TOPIC_ID } from '../../../../support/kafka/replica-bed.ts';
+import { B, ME, state, TOPIC_ID } from '../../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions, SILENT_LEADER } from '../../../../support/kafka/replicas.ts';
 import { fake, itEach } from '../../../../support/kafka/rule-tables.ts';
 
@@ -378,21 +378,42 @@ describe('a fetcher whose log has the epochs 1, 1, 3, 3', () => {
     ],
   );
 
-  it('delays other partitions for at most 20 ms while records are stored', async () => {
+  itEach(
+    async (isr: number[]) => {
+      const bed = await following();
+      Object.assign(bed.throttle, { applies: true, isExceeded: true });
+      bed.followed.partition.makeFollower(
+        state({ leader: 2, leaderEpoch: 6, replicas: [ME, 2], isr }),
+        bed.log,
+      );
+      bed.fetcher.add({ ...bed.followed, leaderEpoch: 6 });
+      await bed.respond();
+      return bed.next();
+    },
+    [
+      ['does not throttle the first fetch of a leader epoch in the ISR', [ME, 2], 'fetch 4, epoch 3'],
+      ['throttles the first fetch of a leader epoch outside the ISR', [2], 'nothing'],
+    ],
+  );
+
+  it('delays other partitions for at most 20 ms while records are stored, then sends a short fetch', async () => {
     const bed = await following();
     const log = bed.manager.getOrCreate(B, { isNew: true, topicId: undefined });
     bed.fetcher.add({
       ...bed.followed,
       partition: new PartitionBed({ env: bed.env, log }).follow().partition,
     });
+    await bed.env.pass(250);
     bed.log.cleanable.segments.active.holdWritesUntil(
       new Promise((resolve) => bed.env.time.after(30, resolve)),
     );
     await bed.respond({ records: replicatedBatch(4, 5) });
     assert.equal(await bed.next(), 'fetch 0 after 20 ms');
+    assert.equal(bed.sent[0]?.body.maxWaitMs, 25);
     await bed.env.pass(10);
     await bed.respond();
     assert.equal(await bed.next(), 'fetch 0; fetch 5, epoch 5');
+    assert.equal(bed.sent[0]?.body.maxWaitMs, 500);
   });
 
   it('takes a removed partition out of its session with the next request', async () => {
