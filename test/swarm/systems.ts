@@ -4,6 +4,7 @@ import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
 import { coordinators } from './kafka/coordinators/coordinators-run.ts';
 import { handlers } from './kafka/handlers/handlers-run.ts';
 import { transforms } from './kafka/handlers/transforms-run.ts';
+import { maintenance } from './kafka/maintenance/maintenance-run.ts';
 import { movers } from './kafka/movers/movers-run.ts';
 import { security } from './kafka/security/security-run.ts';
 import { singleBroker } from './kafka/single-broker.ts';
@@ -18,6 +19,7 @@ export const systems: readonly SimulatedSystem[] = [
   security(),
   recipes(),
   kafkaCluster(),
+  maintenance(),
   coordinators(),
   movers(),
   handlers(),

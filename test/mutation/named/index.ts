@@ -1,4 +1,5 @@
 import { COORDINATOR_MUTATIONS } from './coordinators.ts';
+import { MAINTENANCE_MUTATIONS } from './maintenance.ts';
 import type { NamedMutation } from './mutation.ts';
 import { REPLICATION_MUTATIONS } from './replication.ts';
 import { ZOOKEEPER_MUTATIONS } from './zookeeper.ts';
@@ -11,6 +12,7 @@ const GROUPS = [
   },
   { mutations: REPLICATION_MUTATIONS, systems: ['kafka-cluster'] },
   { mutations: COORDINATOR_MUTATIONS, systems: ['kafka-coordinators'] },
+  { mutations: MAINTENANCE_MUTATIONS, systems: ['kafka-maintenance'] },
 ];
 
 export const NAMED_MUTATIONS: readonly NamedMutation[] = GROUPS.flatMap(({ mutations }) => mutations);
