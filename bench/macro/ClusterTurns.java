@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
@@ -18,6 +19,7 @@ import org.apache.zookeeper.ZooKeeper;
 /**
  * Runs a turn for each line of standard input, and prints its seconds. The clients stay connected between turns.
  * reassign BOOTSTRAP TOPIC BROKER: moves partition 0 to that broker alone.
+ * elect BOOTSTRAP: asks for the preferred leader of each partition. The caller checks the leaders.
  * setData CONNECT SESSIONS CALLS: each session makes so many calls on a znode of its own, one at a time.
  */
 class ClusterTurns {
@@ -36,6 +38,7 @@ class ClusterTurns {
                 long began = System.nanoTime();
                 switch (words[0]) {
                     case "reassign" -> reassign(words[1], words[2], Integer.parseInt(words[3]));
+                    case "elect" -> admin(words[1]).electLeaders(ElectionType.PREFERRED, null).partitions().get();
                     case "setData" -> setData(words[1], Integer.parseInt(words[2]), Integer.parseInt(words[3]));
                     default -> throw new IllegalArgumentException(line);
                 }
@@ -48,8 +51,12 @@ class ClusterTurns {
         System.exit(0);
     }
 
+    private static Admin admin(String bootstrap) {
+        return admins.computeIfAbsent(bootstrap, servers -> Admin.create(Map.of("bootstrap.servers", servers)));
+    }
+
     private static void reassign(String bootstrap, String topic, int broker) throws Exception {
-        Admin admin = admins.computeIfAbsent(bootstrap, servers -> Admin.create(Map.of("bootstrap.servers", servers)));
+        Admin admin = admin(bootstrap);
         var target = Optional.of(new NewPartitionReassignment(List.of(broker)));
         admin.alterPartitionReassignments(Map.of(new TopicPartition(topic, 0), target)).all().get();
         while (!admin.listPartitionReassignments().reassignments().get().isEmpty()) Thread.sleep(POLL_MS);

@@ -37,7 +37,7 @@ export async function stopShared(isKept: (shared: Shared<unknown>) => boolean = 
 export interface Step {
   readonly bed: Shared<unknown>;
   readonly figures: readonly Figure[];
-  /** Does nothing if the load has already run for another table. */
+  /** Does nothing if the load has already run for another table, or in the resumed run. */
   run(job: Job): Promise<void>;
 }
 
@@ -50,9 +50,10 @@ export class Bed<S extends Side> extends Shared<readonly S[]> {
       bed: this,
       figures: load.figures,
       run: async (job) => {
-        if (this.measured.has(load)) return;
+        if (this.measured.has(load) || load.figures.some((figure) => job.resumed.has(figure))) return;
         await takeTurns(job, load, await this.get(job));
         this.measured.add(load);
+        job.save();
       },
     }));
   }

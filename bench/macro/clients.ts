@@ -1,9 +1,9 @@
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../tools/peers/process.ts';
-import { type Toolbox, versions } from '../../tools/peers/toolbox.ts';
+import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import { Bed } from './bed.ts';
-import { newDirectory, ourBroker } from './brokers.ts';
+import { ourBroker } from './brokers.ts';
+import { compileWithLibrdkafka, installLibrdkafka } from './librdkafka.ts';
 import { OURS } from './makes.ts';
 import { Program } from './program.ts';
 import { compared } from './section.ts';
@@ -22,15 +22,9 @@ interface Client extends Side {
   command(bootstrap: string, topic: string, load: ClientLoad): readonly string[] | undefined;
 }
 
-const installLibrdkafka = (toolbox: Toolbox): Promise<string> =>
-  toolbox.conda(`librdkafka=${versions.librdkafka}`);
-
 /** It has no call that waits for its records, so it takes part only in the bulk loads. */
 async function librdkafka(job: Job): Promise<Client> {
-  const root = await installLibrdkafka(job.toolbox);
-  const program = join(newDirectory(job), LIBRDKAFKA);
-  const library = [`-I${root}/include`, `-L${root}/lib`, `-Wl,-rpath,${root}/lib`, '-lrdkafka'];
-  await run('cc', ['-O2', '-o', program, join(job.toolbox.root, SOURCES, 'librdkafka.c'), ...library]);
+  const program = await compileWithLibrdkafka(job, 'clients/librdkafka.c');
   return {
     name: LIBRDKAFKA,
     command: (bootstrap, topic, { kind, bytes, perCall = 0, lanes = 0 }) =>

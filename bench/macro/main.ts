@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, totalmem, type } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { SOFTWARE_VERSION } from '../../src/base/software-version.ts';
 import { Missing, Toolbox } from '../../tools/peers/toolbox.ts';
 import { Workspace } from '../../tools/workspace.ts';
 import { applications } from './applications/measure-applications.ts';
@@ -17,34 +18,40 @@ import { handlers } from './handlers.ts';
 import { headline } from './headline.ts';
 import { image } from './image.ts';
 import { cleanUpOnSignal } from './interruption.ts';
+import { latency } from './latency/measure-latency.ts';
 import { metrics } from './metrics-cost.ts';
 import { Tool } from './program.ts';
+import { withRowsOfOtherTables } from './readme-rows.ts';
 import { replayedRequests, requests } from './requests/measure-requests.ts';
+import { openResults } from './results.ts';
 import type { Section } from './section.ts';
 import { shares } from './share-groups.ts';
 import { single } from './single.ts';
 import { stalls } from './stalls/measure-stalls.ts';
 import { largeState, streams } from './streams/measure-streams.ts';
-import { putTable, Samples } from './table.ts';
+import { putTable } from './table.ts';
 import { testKit } from './testkit/measure-testkit.ts';
 import { threeHosts } from './three-hosts.ts';
 import type { Job } from './turns.ts';
-import { withWorstResult } from './worst-result.ts';
 
-const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--baseline DIR] [--write]
+const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--baseline DIR]
+                        [--no-apache] [--resume FILE] [--write]
   --curves    how both implementations scale with partitions, connections, groups and znodes
   --stalls    how long a large operation on a Streamkeeper server delays other clients; only the import needs Java
   --rounds    measured turns of each load (default 3 to 11, depending on the load)
   --quick     small loads, one turn: checks that the benchmarks work; the figures are not meaningful
   --only      benchmarks whose names contain one of these texts, or whole tables: headline, clients, orders, handlers, streams,
-              lmdb, connect, testkit, common, hosts, requests, replayed, applications, steady, servers (headline and all of the following),
+              lmdb, connect, testkit, common, hosts, latency, requests, replayed, applications, steady, servers (headline and all of the following),
               servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
               runs only if it is selected
   --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed;
               not with --curves or --stalls
+  --no-apache omits Apache's servers; only for the tables hosts and latency, and not with --write
+  --resume    takes the paired turns that an earlier run has saved in .cache/bench, and measures only the other loads
   --write     writes each completely measured table to docs/reference/benchmarks.md or docs/internals/measurements.md,
               with its plots, and the headline figures to README.md; not with --quick`;
 
+const PRODUCT = `Streamkeeper ${SOFTWARE_VERSION}`;
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
 /** In running order: `clusters` and `single` use the servers of `headline`. */
@@ -53,6 +60,7 @@ const tables = [
   ...serverTables,
   commonLoads,
   threeHosts,
+  latency,
   requests,
   replayedRequests,
   applications,
@@ -83,9 +91,17 @@ class BaselineToolbox extends Toolbox {
 function matches(name: string, text: string): boolean {
   const named = [
     // `connect` is not searched for as a text, because other benchmarks have "connection" in their names.
-    ...[headline, commonLoads, threeHosts, requests, applications, connect, testKit, clientLoads].filter(
-      ({ marker }) => text === marker,
-    ),
+    ...[
+      headline,
+      commonLoads,
+      threeHosts,
+      latency,
+      requests,
+      applications,
+      connect,
+      testKit,
+      clientLoads,
+    ].filter(({ marker }) => text === marker),
     ...serverTables.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`),
   ];
   if (named.length === 0) return name.toLowerCase().includes(text);
@@ -99,7 +115,7 @@ function roundsOf(text: string | undefined): number | undefined {
 }
 
 function pageOf(section: Section): string {
-  return [headline, commonLoads, threeHosts, requests].includes(section)
+  return [headline, commonLoads, threeHosts, latency, requests].includes(section)
     ? 'docs/reference/benchmarks.md'
     : 'docs/internals/measurements.md';
 }
@@ -107,9 +123,9 @@ function pageOf(section: Section): string {
 async function measure(section: Section, job: Job, isWritten: boolean): Promise<void> {
   const { text, pictures = {}, readme, baseline } = await section.measure(job);
   const caption =
-    section.peers === undefined
-      ? `Measured on ${MACHINE}.`
-      : `${section.peers} vs. Streamkeeper on ${MACHINE}, Java ${await job.toolbox.javaVersion()}.`;
+    section.peers === undefined || !job.hasApache
+      ? `${PRODUCT} on ${MACHINE}.`
+      : `${section.peers} vs. ${PRODUCT} on ${MACHINE}, Java ${await job.toolbox.javaVersion()}.`;
   console.log(`\n${[caption, text, baseline ?? []].flat().join('\n\n')}\n`);
   if (job.baseline !== undefined && baseline === undefined)
     console.warn(`--baseline has no effect on these rows of the table ${section.marker}.`);
@@ -126,7 +142,11 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
   const readmeFile = join(job.toolbox.root, 'README.md');
   if (readme !== undefined) put(readmeFile, readme);
   const measurements = readFileSync(join(job.toolbox.root, pageOf(single)), 'utf8');
-  writeFileSync(readmeFile, withWorstResult(readFileSync(readmeFile, 'utf8'), measurements));
+  const benchmarks = readFileSync(join(job.toolbox.root, pageOf(latency)), 'utf8');
+  writeFileSync(
+    readmeFile,
+    withRowsOfOtherTables(readFileSync(readmeFile, 'utf8'), benchmarks, measurements),
+  );
 }
 
 /** Measures one section after the other, and resolves to the markers of those that failed. */
@@ -161,6 +181,8 @@ async function main(): Promise<number> {
       quick: { type: 'boolean', default: false },
       only: { type: 'string' },
       baseline: { type: 'string' },
+      'no-apache': { type: 'boolean', default: false },
+      resume: { type: 'string' },
       write: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
@@ -184,7 +206,19 @@ async function main(): Promise<number> {
   const written = sections.filter(({ rows }) => values.write && !quick && rows.every(isChosen));
   if (values.write && written.length === 0)
     throw new Error('--write needs complete tables at full load: omit --quick, and give --only table names');
+  const hasApache = !values['no-apache'];
+  if (!hasApache && (values.write || sections.some((section) => ![threeHosts, latency].includes(section))))
+    throw new Error('--no-apache needs --only with rows of hosts or latency, and does not work with --write');
   const toolbox = new Toolbox();
+  const conditions = {
+    product: PRODUCT,
+    machine: MACHINE,
+    baseline: baseline?.root,
+    hasApache,
+    rounds,
+    quick,
+  };
+  const results = openResults(toolbox.root, conditions, values.resume);
   try {
     for (const section of sections) await section.install?.(toolbox);
   } catch (error) {
@@ -199,7 +233,7 @@ async function main(): Promise<number> {
   const workspace = new Workspace();
   cleanUpOnSignal();
   try {
-    const job = { toolbox, baseline, workspace, rounds, quick, chosen, samples: new Samples() };
+    const job = { toolbox, baseline, hasApache, workspace, rounds, quick, chosen, ...results };
     const failed = await measureAll(sections, job, written);
     if (failed.length > 0) console.error(`Failed tables: ${failed.join(', ')}`);
     return failed.length > 0 ? 1 : 0;

@@ -9,6 +9,9 @@ export const OURS = 'Streamkeeper';
 export const BASELINE = 'baseline';
 export const FLOOR = 'floor';
 
+/** Of their lines in plots. */
+export const COLOURS = { [APACHE]: '#c2410c', [OURS]: '#2563eb' };
+
 /** For the sections that compare with Apache's servers. */
 export const withApache = {
   peers: `Apache Kafka ${versions.kafka} and ZooKeeper ${versions.zookeeper}`,
@@ -22,11 +25,11 @@ export interface Make extends Side {
 }
 
 /** Apache is last, because its JVMs still compile for a while after their start. */
-export function makesOf({ toolbox, baseline }: Job): Make[] {
+export function makesOf({ toolbox, baseline, hasApache }: Job): Make[] {
   return [
     { name: OURS, kind: 'ours', toolbox },
     ...(baseline === undefined ? [] : [{ name: BASELINE, kind: 'ours', toolbox: baseline } as const]),
-    { name: APACHE, kind: 'apache', toolbox },
+    ...(hasApache ? [{ name: APACHE, kind: 'apache', toolbox } as const] : []),
   ];
 }
 

@@ -6,14 +6,26 @@ export interface Figure {
 
 /** The values of the measured turns, by figure and side. */
 export class Samples {
-  private readonly values = new Map<string, readonly number[]>();
+  private readonly values: Record<string, Record<string, readonly number[]>>;
+
+  constructor(values: Samples['values'] = {}) {
+    this.values = values;
+  }
+
+  toJSON(): Samples['values'] {
+    return this.values;
+  }
+
+  has({ name }: Figure): boolean {
+    return name in this.values;
+  }
 
   set({ name }: Figure, side: string, values: readonly number[]): void {
-    this.values.set(`${side}: ${name}`, values);
+    this.values[name] = { ...this.values[name], [side]: values };
   }
 
   of({ name }: Figure, side: string): readonly number[] {
-    return this.values.get(`${side}: ${name}`) ?? [];
+    return this.values[name]?.[side] ?? [];
   }
 
   /** Combines the values of two sides turn by turn; by default into their ratio. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
-import { Bed } from './bed.ts';
+import { Bed, type Defer } from './bed.ts';
 import type { Cluster } from './clusters.ts';
 import { ensembleConfig, others } from './ensembles.ts';
 import { javaTurn, produce, throughputFigures } from './java-loads.ts';
@@ -21,20 +21,20 @@ const CALLS_PER_SESSION = 250;
 /** The period of a broker's most frequent tasks, such as the checkpoint of the high watermarks. */
 const IDLE_TURN_MS = 5000;
 
-interface Hosts extends Cluster {
+export interface Hosts extends Cluster {
   readonly clients: Program;
 }
 
 /** The measured loads send too few requests to make the brokers compile their request handling. */
-async function warmUp(job: Job, brokers: Cluster): Promise<void> {
+export async function warmUp(job: Job, brokers: Cluster, records = WARM_UP_RECORDS): Promise<void> {
   console.log(`Warming up the brokers of ${brokers.name}`);
   const topic = await createTopic(brokers, 12);
   const settings = ['batch.size=0', 'max.in.flight.requests.per.connection=1'];
-  await javaTurn(job, brokers, ['produce', topic], { records: WARM_UP_RECORDS, settings });
+  await javaTurn(job, brokers, ['produce', topic], { records, settings });
   await deleteTopic(brokers, topic);
 }
 
-const bed = new Bed<Hosts>(async (job, defer) => {
+export async function startHosts(job: Job, defer: Defer): Promise<Hosts[]> {
   const sides = await startEach(job, async (make) => {
     const trio = [make.kind, make.kind, make.kind];
     // Frees the space of deleted replicas soon. Apache's broker polls at this interval, also when it is idle.
@@ -48,7 +48,7 @@ const bed = new Bed<Hosts>(async (job, defer) => {
   const clients = new Program(await javaCommand(job, 'ClusterTurns', await job.toolbox.apache()));
   defer(() => clients.stop());
   return sides.map((side) => ({ ...side, clients }));
-});
+}
 
 /** Resolves to the seconds of a turn of ClusterTurns.java, and the servers' seconds of CPU time. */
 async function timed({ clients, pids }: Hosts, ...words: (string | number)[]): Promise<[number, number]> {
@@ -56,7 +56,7 @@ async function timed({ clients, pids }: Hosts, ...words: (string | number)[]): P
   return [await clients.turn<number>(...words), cpuSeconds()];
 }
 
-const reassignment: Load<Hosts> = {
+export const reassignment: Load<Hosts> = {
   figures: throughputFigures('reassign the only replica of a 100 MB partition'),
   plan: PLAN,
   async prepare(hosts, job) {
@@ -128,7 +128,7 @@ function idle(partitions: number): Load<Hosts> {
 export const threeHosts: Section = compared({
   marker: 'hosts',
   ...withApache,
-  steps: bed.steps(
+  steps: new Bed(startHosts).steps(
     setData,
     produce('500 KB records to 12 partitions', {
       records: 100,

@@ -8,12 +8,17 @@ export interface Job {
   readonly toolbox: Toolbox;
   /** Starts the servers of another checkout, as a further side. */
   readonly baseline: Toolbox | undefined;
+  readonly hasApache: boolean;
   readonly workspace: Workspace;
   /** Replaces the number of measured turns of each load. */
   readonly rounds: number | undefined;
   readonly quick: boolean;
   /** Of all tables, so that a load with figures in two tables runs once. */
   readonly samples: Samples;
+  /** The samples that `--resume` has read. Their loads do not run again. */
+  readonly resumed: Samples;
+  /** Writes the samples to the file for `--resume`. */
+  save(): void;
   chosen(name: string): boolean;
 }
 

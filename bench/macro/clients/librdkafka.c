@@ -1,31 +1,12 @@
 // The `produce` and `read` loads of turns.mjs with librdkafka, with the same input and output.
 // usage: librdkafka BOOTSTRAP TOPIC produce|read BYTES RECORDS_IN_FLIGHT
-#include <librdkafka/rdkafka.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
+#include "../librdkafka.h"
 
-static const char *bootstrap, *topic;
+static const char *topic;
 static long bytes, in_flight;
 static double from_ms, cpu_from_ms;
-static char reason[512];
-
-static void fail(const char *message) {
-  fprintf(stderr, "librdkafka: %s\n", message);
-  exit(1);
-}
-
-static void check(rd_kafka_resp_err_t error) {
-  if (error) fail(rd_kafka_err2str(error));
-}
-
-static double ms_of(clockid_t clock) {
-  struct timespec time;
-  clock_gettime(clock, &time);
-  return time.tv_sec * 1e3 + time.tv_nsec / 1e6;
-}
 
 static void start_meter(void) {
   from_ms = ms_of(CLOCK_MONOTONIC);
@@ -42,18 +23,6 @@ static void print_figures(double records) {
 static void delivered(rd_kafka_t *producer, const rd_kafka_message_t *record, void *opaque) {
   check(record->err);
   in_flight--;
-}
-
-/** `settings` has names and values in turn, and ends with NULL. */
-static rd_kafka_t *create(rd_kafka_type_t type, const char **settings) {
-  rd_kafka_conf_t *conf = rd_kafka_conf_new();
-  if (rd_kafka_conf_set(conf, "bootstrap.servers", bootstrap, reason, sizeof reason)) fail(reason);
-  for (; *settings; settings += 2)
-    if (rd_kafka_conf_set(conf, settings[0], settings[1], reason, sizeof reason)) fail(reason);
-  if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_dr_msg_cb(conf, delivered);
-  rd_kafka_t *client = rd_kafka_new(type, conf, reason, sizeof reason);
-  if (!client) fail(reason);
-  return client;
 }
 
 static void produce(long max_in_flight) {

@@ -1,4 +1,4 @@
-import { APACHE, OURS, withApache } from '../makes.ts';
+import { APACHE, COLOURS, OURS, withApache } from '../makes.ts';
 import { plot } from '../plot.ts';
 import type { Report, Section } from '../section.ts';
 import { format, markdown } from '../table.ts';
@@ -8,8 +8,8 @@ import { kafkaCurves } from './kafka-curves.ts';
 import { zookeeperCurves } from './zookeeper-curves.ts';
 
 const MAKES = [
-  { kind: 'apache', name: APACHE, colour: '#c2410c' },
-  { kind: 'ours', name: OURS, colour: '#2563eb' },
+  { kind: 'apache', name: APACHE, colour: COLOURS[APACHE] },
+  { kind: 'ours', name: OURS, colour: COLOURS[OURS] },
 ] as const;
 
 const growing: readonly Curve[] = [...kafkaCurves, ...zookeeperCurves];
