@@ -38,7 +38,7 @@ class ClusterTurns {
                 long began = System.nanoTime();
                 switch (words[0]) {
                     case "reassign" -> reassign(words[1], words[2], Integer.parseInt(words[3]));
-                    case "elect" -> admin(words[1]).electLeaders(ElectionType.PREFERRED, null).partitions().get();
+                    case "elect" -> elect(words[1]);
                     case "setData" -> setData(words[1], Integer.parseInt(words[2]), Integer.parseInt(words[3]));
                     default -> throw new IllegalArgumentException(line);
                 }
@@ -51,15 +51,19 @@ class ClusterTurns {
         System.exit(0);
     }
 
-    private static Admin admin(String bootstrap) {
-        return admins.computeIfAbsent(bootstrap, servers -> Admin.create(Map.of("bootstrap.servers", servers)));
-    }
-
     private static void reassign(String bootstrap, String topic, int broker) throws Exception {
-        Admin admin = admin(bootstrap);
+        Admin admin = admins.computeIfAbsent(bootstrap, servers -> Admin.create(Map.of("bootstrap.servers", servers)));
         var target = Optional.of(new NewPartitionReassignment(List.of(broker)));
         admin.alterPartitionReassignments(Map.of(new TopicPartition(topic, 0), target)).all().get();
         while (!admin.listPartitionReassignments().reassignments().get().isEmpty()) Thread.sleep(POLL_MS);
+    }
+
+    /** With a new client, because a connected one keeps asking the previous controller. */
+    private static void elect(String bootstrap) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            var errors = admin.electLeaders(ElectionType.PREFERRED, null).partitions().get().values();
+            errors.stream().flatMap(Optional::stream).findAny().ifPresent(error -> System.err.println("An election failed: " + error));
+        }
     }
 
     private static void setData(String connect, int count, int calls) throws Exception {
