@@ -92,13 +92,15 @@ function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartit
     if (directory === undefined || newLogDirs.has(log.logDir)) return 'older';
     const shortened = directory.shortened.get(key);
     if (shortened === 'truncated') return shortened;
+    const { brokerEpoch } = directory;
+    const isBack = brokerEpoch === (laterLosses.get(key) ?? stored?.epochBeforeLoss);
     if (!current.includes(directory)) {
-      const { brokerEpoch } = directory;
-      const isBack = brokerEpoch === (laterLosses.get(key) ?? stored?.epochBeforeLoss);
       if (lost.has(key)) return isBack ? 'returned' : 'older';
       return brokerEpoch < 0 ? 'moved' : 'older';
     }
-    if (lost.has(key)) return 'stillLost';
+    // A directory that was offline is still current if the broker stopped before it wrote a new epoch.
+    if (lost.has(key))
+      return isBack && stored?.offlineLogDirs?.includes(log.logDir) ? 'returned' : 'stillLost';
     if (shortened !== undefined) return shortened;
     if (directory.mayLackUnflushed && log.config.flushMessages > 1) return 'rebooted';
     return inDoubt.has(key) || stored?.hasUnlisted === true ? 'stillInDoubt' : undefined;

@@ -186,10 +186,12 @@ export class LogReport {
     });
     const lost = listed.filter(isLost).map(topicPartitionKey);
     const laterLosses = this.laterLosses(lost);
+    const { offlineLogDirs } = this.deps.logs;
     await stores.brokers.setLogs(brokerId, {
       ...this.directories,
       lost,
       ...(laterLosses.length > 0 && { laterLosses }),
+      ...(lost.length > 0 && offlineLogDirs.length > 0 && { offlineLogDirs }),
       inDoubt: listed.filter((log) => !isLost(log)).map(topicPartitionKey),
       hasUnlisted: listed.length < all.length,
       epochBeforeLoss: listed.some(isLost)

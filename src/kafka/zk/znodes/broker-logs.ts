@@ -24,6 +24,8 @@ export interface BrokerLogs {
   readonly epochBeforeLoss: number | undefined;
   /** The logs that were lost at a later start than the first ones, as `topic-partition@epoch` with their directory's epoch. */
   readonly laterLosses?: readonly string[];
+  /** The directories that were offline when the lost logs were reported. */
+  readonly offlineLogDirs?: readonly string[];
 }
 
 /** The epoch of each entry of `laterLosses`, by its partition. */
@@ -43,6 +45,7 @@ export function encodeBrokerLogs(logs: BrokerLogs): Buffer {
     ...(hasUnlisted && { unlisted: 1 }),
     ...(epochBeforeLoss !== undefined && { epoch_before_loss: epochBeforeLoss }),
     ...(laterLosses !== undefined && { later_losses: laterLosses }),
+    ...(logs.offlineLogDirs !== undefined && { offline_log_dirs: logs.offlineLogDirs }),
   });
 }
 
@@ -56,5 +59,6 @@ export function decodeBrokerLogs(brokerId: number, data: Buffer | null): BrokerL
     hasUnlisted: json.has('unlisted'),
     epochBeforeLoss: json.has('epoch_before_loss') ? json.integer('epoch_before_loss') : undefined,
     ...(json.has('later_losses') && { laterLosses: json.strings('later_losses') }),
+    ...(json.has('offline_log_dirs') && { offlineLogDirs: json.strings('offline_log_dirs') }),
   };
 }

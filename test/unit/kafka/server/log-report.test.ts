@@ -6,7 +6,11 @@ import type { LeaderAndIsrPartition } from '../../../../src/kafka/metadata/contr
 import { MetadataCache } from '../../../../src/kafka/metadata/metadata-cache.ts';
 import { type Evidence, findSuspectLogs } from '../../../../src/kafka/server/recovery/find-suspect-logs.ts';
 import { LogReport, type LogReportDependencies } from '../../../../src/kafka/server/recovery/log-report.ts';
-import type { BrokerLogs } from '../../../../src/kafka/zk/znodes/broker-logs.ts';
+import {
+  type BrokerLogs,
+  decodeBrokerLogs,
+  encodeBrokerLogs,
+} from '../../../../src/kafka/zk/znodes/broker-logs.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { recordingEnv } from '../../../support/kafka/log-bed.ts';
 import { A, ME, state } from '../../../support/kafka/replica-bed.ts';
@@ -177,6 +181,21 @@ describe('at startup, a log', () => {
         { found: { brokerEpoch: 5 }, stored: { lost, epochBeforeLoss: 5, laterLosses: ['t-0@6'] } },
         ['older'],
       ],
+      [
+        'has returned with an offline directory before a new epoch was written',
+        { stored: { lost, epochBeforeLoss: 7, offlineLogDirs: ['/a'] } },
+        ['returned'],
+      ],
+      [
+        'stays lost if another directory was offline',
+        { stored: { lost, epochBeforeLoss: 7, offlineLogDirs: ['/b'] } },
+        ['stillLost'],
+      ],
+      [
+        'stays lost if its directory went offline after the loss',
+        { stored: { lost, epochBeforeLoss: 5, offlineLogDirs: ['/a'] } },
+        ['stillLost'],
+      ],
       ['stays lost after a restart', { stored: { lost } }, ['stillLost']],
       [
         'is truncated even if it was also moved',
@@ -215,6 +234,16 @@ describe('the report of suspect logs', () => {
         'lists a lost log with the epoch of its directory',
         LOST,
         [[{ ...STORED, lost: ['t-0'], epochBeforeLoss: 7 }], 1],
+      ],
+      [
+        'lists the offline directories beside a lost log',
+        { hasLog: false, hasOfflineDir: true },
+        [[{ ...STORED, lost: ['t-0'], epochBeforeLoss: 7, offlineLogDirs: ['/b'] }], 1],
+      ],
+      [
+        'omits the offline directories if no log is lost',
+        { ...IN_DOUBT, hasOfflineDir: true },
+        [[{ ...STORED, inDoubt: ['t-0'] }], 1],
       ],
       [
         'lists the later epoch of a log that is lost after others',
@@ -384,4 +413,9 @@ describe('a reported replica', () => {
       [false, 1],
     );
   });
+});
+
+it('the znode of a report keeps its optional lists', () => {
+  for (const logs of [STORED, { ...STORED, laterLosses: ['t-0@6'], offlineLogDirs: ['/b'] }])
+    assert.deepEqual(decodeBrokerLogs(ME, encodeBrokerLogs(logs)), logs);
 });
