@@ -7,6 +7,7 @@ import { AclTable, PatternAcls } from '../../../../src/kafka/authorizer/acl-tabl
 import { ACL_AUTHORIZER } from '../../../../src/kafka/config/authorizer-config.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { AclEntry, PatternType } from '../../../../src/wire/kafka/acl.ts';
+import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 
 function bed({ allowsWithoutAcls = false, levels = ['debug', 'info'] } = {}) {
   const lines: string[] = [];
@@ -101,6 +102,19 @@ describe('the authorizer', () => {
       );
     });
   }
+
+  for (const [operation, request, level] of [
+    ['DELETE', 'DeleteTopics', 'info'],
+    ['ALTER', 'CreatePartitions', 'info'],
+    ['ALTER_CONFIGS', 'AlterConfigs', 'info'],
+    ['DELETE', 'DeleteRecords', 'debug'],
+    ['ALTER', 'WriteTxnMarkers', 'debug'],
+  ] as const)
+    it(`logs an allowed ${request} at ${level}`, () => {
+      const { as, lines } = bed();
+      may({ ...as('root'), apiKey: ApiKey[request] }, operation, 'TOPIC', 'orders');
+      assert.match(lines.join(), new RegExp(`^${level} allowed .* User:root .* orders ${request}$`));
+    });
 
   it('logs allowed operations at debug, and a few denials of each kind at info', () => {
     const { set, as, lines } = bed();
