@@ -9,7 +9,7 @@ import { keyValue, wholeNumber } from './subcommand.ts';
 export function kafka(command: Command): Command {
   return command
     .option('-b, --bootstrap-server <host:port,...>', 'bootstrap brokers (default: KAFKA_BOOTSTRAP_SERVERS)')
-    .option('--command-config <file>', 'client properties file')
+    .option('--command-config <file>', 'client properties file (or set STREAMKEEPER_COMMAND_CONFIG)')
     .option('-X, --set <key=value>', 'set a Kafka client property', keyValue)
     .option(
       '--timeout <duration>',
