@@ -57,6 +57,7 @@ const ENTRIES = {
     'integration/cli/launch',
     'integration/connect/rest',
     'integration/console/calls',
+    'integration/console/secrets',
     'integration/embedded/start',
     'integration/env',
     'integration/kafka/documented-apis',

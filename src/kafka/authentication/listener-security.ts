@@ -57,6 +57,11 @@ export class ListenerSecurity {
     return this.secured?.certificates() ?? new Map();
   }
 
+  /** Whether any listener has a PLAIN password for the user. */
+  hasPlainUser(user: string): boolean {
+    return this.secured?.hasPlainUser(user) === true;
+  }
+
   acceptor(apiVersions: ApiVersionsResponder): SecureAcceptor {
     return {
       isReadyFor: (endpoint) => this.secured?.isReadyFor(endpoint) === true,

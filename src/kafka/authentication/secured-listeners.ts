@@ -110,6 +110,12 @@ export class SecuredListeners {
     return new Map([...this.authenticators].flatMap(([name, { tls }]) => (tls ? [[name, tls]] : [])));
   }
 
+  hasPlainUser(user: string): boolean {
+    return [...this.authenticators.values()].some(({ sasl }) =>
+      sasl?.mechanisms.get('PLAIN')?.server.hasUser?.(user),
+    );
+  }
+
   /** Opens all secured listeners at startup. Rejects with a ConfigError. */
   async open(config: BrokerConfig): Promise<void> {
     for (const endpoint of securedEndpoints(config)) await this.add(config, endpoint);

@@ -20,6 +20,7 @@ export const OTHER_AUTHORIZATION_ID =
 export function plainServer(passwords: ReadonlyMap<string, string>): ServerMechanism {
   return {
     name: 'PLAIN',
+    hasUser: (name) => passwords.has(name),
     start() {
       let isOver = false;
       return {

@@ -36,6 +36,7 @@ export interface ScramAdminDependencies {
   /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
+  readonly hasPlainUser: (user: string) => boolean;
 }
 
 /** Describes and alters SCRAM credentials in the configuration of users (KIP-554; `ZkAdminManager`, 3.9). */
@@ -102,7 +103,7 @@ export class ScramAdmin {
   ): Promise<ApiError> {
     const refused = refusal(user, deletions, upsertions);
     if (refused !== undefined) return refused;
-    const { configs, log } = this.#parts;
+    const { configs, log, hasPlainUser } = this.#parts;
     const change = { type: 'users', entity: sanitize(user) } as const;
     const before = await unlessDamaged(configs.get(change.type, change.entity));
     const config = new Map(before);
@@ -125,6 +126,13 @@ export class ScramAdmin {
     if (before === undefined)
       log.warn('replaced the damaged configuration of a user: set its quotas again', { user });
     log.info('changed SCRAM credentials', { user });
+    if (hasPlainUser(user)) {
+      log.warn('the SCRAM credentials of a user changed, but PLAIN keeps its password', {
+        user,
+        remedy:
+          'change or remove the user in the JAAS configuration of each broker (with start --secure: in security/secrets.json or --user), and restart',
+      });
+    }
     return done;
   }
 }

@@ -110,6 +110,7 @@ function userHandlers({
   stores: { configs },
   config,
   controller,
+  security,
   configsApplied,
 }: HandlerDependencies): Handler[] {
   const alterations = new ConfigAlterations();
@@ -120,7 +121,12 @@ function userHandlers({
     log,
     needsPositive: hasKafka4Rule(config(), 'rejectsZeroQuotas'),
   });
-  const scram = new ScramAdmin({ configs, alterations, log });
+  const scram = new ScramAdmin({
+    configs,
+    alterations,
+    log,
+    hasPlainUser: (user) => security.hasPlainUser(user),
+  });
   return [
     describeClientQuotasHandler({ quotas }),
     alterClientQuotasHandler({ quotas, configsApplied }),

@@ -38,7 +38,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly controller: Controller;
   readonly commands: CommandTarget;
   readonly coordination: Coordination;
-  readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
+  readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores' | 'hasPlainUser'>;
   readonly hasInterceptors: boolean;
   /** Undefined without an authorizer. */
   readonly acls: AclAdmin | undefined;

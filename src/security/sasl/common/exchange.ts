@@ -36,6 +36,8 @@ export interface ServerMechanism {
   readonly name: string;
   /** Loads the data needed to verify credentials; await it before listening. Rejects with a `ConfigError`. */
   prepare?(): Promise<void>;
+  /** Only for PLAIN: whether the JAAS configuration has a password for the user. */
+  hasUser?(name: string): boolean;
   start(): SaslServer;
   close?(): void;
 }

@@ -54,6 +54,7 @@ function admin(stored: Readonly<Record<string, string>>) {
       setOrRemove: () => assert.fail('nothing may be written'),
     },
     alterations: new ConfigAlterations(),
+    hasPlainUser: () => false,
     log,
   });
 }

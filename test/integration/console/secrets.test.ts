@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { after, mock, test } from 'node:test';
+import { createProducer } from '../../../src/clients/kafka/index.ts';
+import { startConsole } from '../../../src/console/server/console-server.ts';
+import { createNodeEnv, start } from '../../../src/embedded/index.ts';
+import type { Log } from '../../../src/env/log.ts';
+import { ConsoleCaller } from '../../support/console.ts';
+
+const warn = mock.method(Object.getPrototypeOf(createNodeEnv().log) as Log, 'warn');
+const plainWarnings = () =>
+  warn.mock.calls
+    .map((call) => JSON.stringify(call.arguments))
+    .filter((line) => line.includes('PLAIN keeps its password'));
+
+const servers = await start({
+  zookeeper: { port: 0 },
+  kafka: { port: 0 },
+  storage: 'memory',
+  security: { users: ['bob'] },
+  console: true,
+});
+const kafka = { bootstrapServers: servers.bootstrapServers, ...servers.security.user('admin').options };
+const options = { host: '127.0.0.1', port: 0, kafka, zookeeper: servers.security.zookeeper() };
+const separate = await startConsole(createNodeEnv(), options);
+const readOnly = await startConsole(createNodeEnv(), { ...options, isReadOnly: true });
+const builtIn = new ConsoleCaller(servers.consoleUrl ?? assert.fail(), servers.consoleToken?.());
+const reader = new ConsoleCaller(readOnly.url);
+after(async () => {
+  await separate.close();
+  await readOnly.close();
+  await servers.close();
+});
+
+const CONFIG = '{"properties":{"connection.password":"made-up"}}';
+const mechanism = 'SCRAM-SHA-256';
+
+test("a read-only console hides the values of Connect's config records and no others", async () => {
+  const topic = 'forms';
+  const secret = [
+    { key: 'connector-hook', value: CONFIG },
+    { key: 'task-hook-0', value: CONFIG },
+    { key: 'connector-old', value: `{"schema":{},"payload":${CONFIG}}` },
+    { key: 'connector-edited', value: ' { "properties" : { "password": "made-up" } }' },
+    { key: 'session-key', value: '{"key":"made-up","algorithm":"HmacSHA256","creation-timestamp":1}' },
+  ];
+  const ordinary = [
+    { key: 'connector-hook', value: null },
+    { key: null, value: CONFIG },
+    { key: 'my-task-1', value: CONFIG },
+    { key: 'task-1', value: '{"type":"Feature","shape":{"properties":{}}}' },
+    { key: 'session-key', value: 'text' },
+    { key: 'session-keys', value: '{"creation-timestamp":1}' },
+  ];
+  const all = [...secret, ...ordinary];
+  await using producer = createProducer(kafka);
+  await producer.sendMany(all.map((record) => ({ topic, partition: 0, ...record })));
+  const exportedBy = async (caller: ConsoleCaller) => {
+    const text = await (await caller.download('records.export', { topic, format: 'ndjson' })).text();
+    return text
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+      .map(({ key, value }) => ({ key, value }));
+  };
+  assert.deepEqual(await exportedBy(reader), [
+    ...secret.map(({ key }) => ({ key, value: '[hidden]' })),
+    ...ordinary,
+  ]);
+  assert.deepEqual(await exportedBy(builtIn), all);
+});
+
+test('a read-only console hides a config record from pages, filters, live tails and single reads', async () => {
+  const topic = 'paths';
+  const hidden = btoa('[hidden]');
+  await using producer = createProducer(kafka);
+  await producer.send({ topic, partition: 0, key: 'connector-hook', value: CONFIG });
+  const found = async (text: string) => {
+    let values: unknown;
+    const filter = { text, header: '', expression: '' };
+    for await (const { records } of reader.follow('records.page', { topic, filter }))
+      values = records.map(({ value }) => value?.base64);
+    return values;
+  };
+  assert.deepEqual(await found(''), [hidden]);
+  assert.deepEqual(await found('made-up'), []);
+  assert.equal((await reader.call('records.one', { topic, partition: 0, offset: 0 })).value?.base64, hidden);
+  let tailed: string | undefined;
+  for await (const { records } of reader.follow('records.tail', { topic, after: [[0, 0]] })) {
+    tailed = records[0]?.value?.base64;
+    if (records.length > 0) break;
+  }
+  assert.equal(tailed, hidden);
+});
+
+test('a read-only console neither reveals nor exports the secrets in znodes', async () => {
+  const path = '/config/users/bob';
+  const exported = (withSecrets: boolean) =>
+    reader.download('exportZnodes', { path, format: 'json', withSecrets });
+  await assert.rejects(reader.call('revealZnode', { path }), { code: 'READ_ONLY' });
+  await assert.rejects(exported(true), { code: 'READ_ONLY' });
+  const [node] = JSON.parse(await (await exported(false)).text());
+  assert.deepEqual([node.data, node.withheld], [undefined, ['data']]);
+});
+
+test('the built-in console refuses to change the users of a secured start, and names the remedy', async () => {
+  const before = await builtIn.call('users', {});
+  for (const user of ['bob', 'admin', 'broker']) {
+    const refusal = {
+      code: 'MANAGED_USER',
+      status: 409,
+      message: new RegExp(`${user}.*secrets.json.*--user`),
+    };
+    await assert.rejects(builtIn.call('setPassword', { user, mechanism, password: 'new' }), refusal);
+    await assert.rejects(builtIn.call('deleteCredential', { user, mechanism }), refusal);
+  }
+  assert.deepEqual(await builtIn.call('users', {}), before);
+});
+
+test('the broker warns only when the admin API changes a user that also has a PLAIN password', async () => {
+  await builtIn.call('setPassword', { user: 'carol', mechanism, password: 'new' });
+  await builtIn.call('deleteCredential', { user: 'carol', mechanism });
+  assert.deepEqual(plainWarnings(), []);
+  const caller = new ConsoleCaller(separate.url);
+  await caller.call('setPassword', { user: 'bob', mechanism, password: 'new' });
+  await caller.call('deleteCredential', { user: 'bob', mechanism });
+  await assert.rejects(caller.call('deleteCredential', { user: 'bob', mechanism }), /no SCRAM-SHA-256/);
+  assert.equal(plainWarnings().length, 2);
+  for (const warning of plainWarnings()) assert.match(warning, /bob.*JAAS.*secrets\.json.*restart/);
+});
