@@ -18,6 +18,8 @@ export interface Env {
   readonly log: Log;
   /** @internal Set by commands, which hide `log`. Clients report here instead what they wait for. */
   readonly waitLog?: Pick<Log, 'warn'> | undefined;
+  /** @internal Set by Connect. Throws if the TLS file configured as `path` must not be read again. */
+  readonly checkReloadedFile?: (path: string, absolute: string) => void;
   readonly tls?: Tls;
   /** If absent, each HTTP request uses a new connection from `net`, without a proxy. */
   readonly http?: Http;

@@ -37,6 +37,14 @@ export class Confinement {
     return this.#within(this.#options.allowedPaths, path, ALLOW_PATH);
   }
 
+  /** A connector's file may have become a link since it was checked. The worker's own files can be anywhere. */
+  checkReloadedFile(path: string, absolute: string): void {
+    const isOfWorker = Object.entries(this.#options.workerSettings).some(
+      ([key, value]) => CLIENT_FILE.test(key) && value.trim() === path,
+    );
+    if (!isOfWorker) this.resolvePath(absolute);
+  }
+
   /** Resolves the references of a connector's configuration with the worker's providers. Throws ConfigError. */
   resolve(config: Settings): ResolvedSettings {
     const declaring = Object.keys(config).find((key) => DECLARES_PROVIDER.test(key));

@@ -24,7 +24,8 @@ const VALIDATION_TIMEOUT_MS = 60_000;
 
 /** The plugins of a worker, with the validation, config providers and secrets of their configurations. */
 export class Plugins extends PluginTable implements PluginsApi {
-  readonly #env: Env;
+  /** The environment for the worker and its plugins, in which reloaded TLS files stay confined. */
+  readonly env: Env;
   readonly #options: PluginsOptions;
   readonly #confinement: Confinement;
   /** By stored configuration, because each request for a status needs them. */
@@ -32,7 +33,10 @@ export class Plugins extends PluginTable implements PluginsApi {
 
   constructor(env: Env, options: PluginsOptions) {
     super(options.plugins);
-    this.#env = env;
+    this.env = {
+      ...env,
+      checkReloadedFile: (path, absolute) => this.#confinement.checkReloadedFile(path, absolute),
+    };
     this.#options = options;
     this.#confinement = new Confinement(options);
   }
@@ -155,8 +159,8 @@ export class Plugins extends PluginTable implements PluginsApi {
 
   #contextOf(config: Settings): Omit<PluginContext, 'settings'> {
     return {
-      env: this.#env,
-      log: this.#env.log,
+      env: this.env,
+      log: this.env.log,
       name: config['name'] ?? '',
       clientSettings: this.#options.clientSettings,
       resolvePath: (path: string) => this.resolvePath(path),
@@ -182,7 +186,7 @@ export class Plugins extends PluginTable implements PluginsApi {
   #inTime(checking: Promise<ConfigProblem[]>): Promise<ConfigProblem[]> {
     const message = `The plugin's validation took over ${VALIDATION_TIMEOUT_MS} ms: check the system that it connects to`;
     return new Promise((resolve, reject) => {
-      const timer = this.#env.timers.after(VALIDATION_TIMEOUT_MS, () =>
+      const timer = this.env.timers.after(VALIDATION_TIMEOUT_MS, () =>
         resolve([{ key: 'connector.class', message }]),
       );
       checking.then(resolve, reject).finally(() => timer.cancel());

@@ -141,7 +141,7 @@ export class ConnectService implements RunningConnect {
       const errors = await this.#plugins.workerErrors();
       if (errors.length > 0) throw new ConfigError(errors.join('\n'));
       const options = { config: this.#config, plugins: this.#plugins, workerId: this.#workerId };
-      this.#worker = await Worker.start(this.#env, options);
+      this.#worker = await Worker.start(this.#plugins.env, options);
       for (const connector of this.#connectors) await this.#apply(connector);
       this.#isReady = true;
     } catch (error) {

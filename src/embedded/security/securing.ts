@@ -4,7 +4,7 @@ import { handshakeOf, loginOf } from '../../clients/zookeeper/core/security.ts';
 import type { ConnectOptions } from '../../connect/rest/options.ts';
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import type { TlsIdentity } from '../../env/tls.ts';
+import { type TlsIdentity, tlsContext } from '../../env/tls.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
 import {
   changeAcls,
@@ -167,7 +167,8 @@ export class Securing {
 
   /** Until its first change, the registry leaves `_schemas` to the users, who may run another registry on it. */
   registrySecurity(): RegistrySecurity {
-    const { listen, authorize } = registrySecurity(this.#place.real, this.#identity, this.#secrets.users);
+    const context = tlsContext(this.#place.real, { identity: this.#identity, trusted: [] });
+    const { listen, authorize } = registrySecurity(this.#place.real, context, this.#secrets.users);
     return {
       listen,
       authorize: async (request, access) => {

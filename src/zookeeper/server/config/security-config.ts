@@ -57,6 +57,7 @@ export interface SecurityConfig extends Omit<SchemeOptions, 'superDigest' | 'dig
   readonly sslQuorum?: boolean | undefined;
   /** portUnification: accepts both TLS and plaintext from other servers. */
   readonly quorumPortUnification?: boolean | undefined;
+  /** Whether the quorum stores are reloaded when their files change. Default true. */
   readonly sslQuorumReloadCertFiles?: boolean | undefined;
   readonly quorumEnableSasl?: boolean | undefined;
   readonly quorumLearnerRequireSasl?: boolean | undefined;

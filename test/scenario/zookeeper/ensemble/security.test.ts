@@ -198,26 +198,28 @@ describe('a secured ensemble', () => {
     });
   });
 
-  it('reloads its stores with sslQuorumReloadCertFiles', async () => {
-    const zk = new Secured();
-    await zk.sim.run(async () => {
-      await zk.startWith(SECURED, 1, 2);
-      const files = new Pki(zk.host(3).env);
-      const stores = files.zooKeeperProperties('/conf/quorum', zk.pki.expired(), 'PEM', 'ssl.quorum.');
-      const sslProperties = new Map(Object.entries(stores));
-      zk.tell(3, {
-        ...SECURED,
-        quorumTls: { trusted: zk.pki.trusted },
-        sslProperties,
-        sslQuorumReloadCertFiles: true,
+  for (const reloads of [undefined, true, false])
+    it(`reloads its stores unless sslQuorumReloadCertFiles is false: ${reloads}`, async () => {
+      const zk = new Secured();
+      await zk.sim.run(async () => {
+        await zk.startWith(SECURED, 1, 2);
+        const files = new Pki(zk.host(3).env);
+        const stores = files.zooKeeperProperties('/conf/quorum', zk.pki.expired(), 'PEM', 'ssl.quorum.');
+        const sslProperties = new Map(Object.entries(stores));
+        zk.tell(3, {
+          ...SECURED,
+          quorumTls: { trusted: zk.pki.trusted },
+          sslProperties,
+          sslQuorumReloadCertFiles: reloads,
+        });
+        await zk.start(3);
+        await zk.sim.advance(1000);
+        assert.equal(zk.server(3).mode, undefined);
+        files.writeKeyStore('/conf/quorum.key.pem', zk.identity(3));
+        await (reloads === false ? zk.sim.advance(10_000) : zk.serving());
+        assert.equal(zk.server(3).mode === undefined, reloads === false);
       });
-      await zk.start(3);
-      await zk.sim.advance(1000);
-      assert.equal(zk.server(3).mode, undefined);
-      files.writeKeyStore('/conf/quorum.key.pem', zk.identity(3));
-      await zk.serving();
     });
-  });
 
   it('has the leader authorize a write by the identities that its client presented to a follower', async () => {
     const zk = new Secured();
