@@ -8,6 +8,7 @@ import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../../s
 import { InvariantViolation } from '../../invariant.ts';
 import { ensembleConfig, STANDALONE } from '../../zookeeper/topology.ts';
 import { BROKER_PORT, ZK_DATA_DIR, ZK_PORT } from '../cluster/servers.ts';
+import { aclsOf, loginOf, type Permission, securedBroker } from './permissions.ts';
 
 /** The ids of the brokers, and those of the ZooKeeper servers. */
 export const IDS = [1, 2, 3];
@@ -20,6 +21,22 @@ export const QUIET = 'quiet';
 export const PARTITIONS = [0, 1, 2];
 
 const ROLES = ['operator', 'producer', 'transactional', 'consumer', 'committer'] as const;
+/** What the manual requires for each client's calls. The operator is a super user. */
+const PERMISSIONS: Readonly<Record<string, readonly Permission[]>> = {
+  producer: [['WRITE', 'TOPIC', ORDERS]],
+  transactional: [
+    ['WRITE', 'TOPIC', LEDGER],
+    ['WRITE', 'TRANSACTIONAL_ID', 'billing-'],
+  ],
+  consumer: [
+    ['READ', 'TOPIC', ORDERS],
+    ['READ', 'GROUP', 'readers'],
+  ],
+  committer: [
+    ['READ', 'TOPIC', QUIET],
+    ['READ', 'GROUP', 'group-'],
+  ],
+};
 const POLL_MS = 250;
 const WITHIN_MS = 120_000;
 /** Timeouts and backoffs keep their defaults, because they determine how long clients wait. */
@@ -40,8 +57,10 @@ export class Cluster {
   readonly zooKeepers: readonly SupervisedServer<RunningZooKeeperServer>[];
   readonly admin: Admin;
   private readonly brokers: readonly SupervisedServer<Broker>[];
+  private readonly hasAcls: boolean;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulation, hasAcls: boolean) {
+    this.hasAcls = hasAcls;
     this.sim = sim;
     this.zooKeepers = IDS.map((id) => this.makeZooKeeper(id));
     this.brokers = IDS.map((id) => this.makeBroker(id));
@@ -53,7 +72,7 @@ export class Cluster {
   /** The constructor arguments of a client. */
   client<const O>(role: (typeof ROLES)[number], options: O): [Env, O & { bootstrapServers: string[] }] {
     const bootstrapServers = this.brokers.map(({ name }) => `${name}:${BROKER_PORT}`);
-    return [this.sim.host(role).env, { bootstrapServers, ...options }];
+    return [this.sim.host(role).env, { bootstrapServers, ...(this.hasAcls && loginOf(role)), ...options }];
   }
 
   broker(id: number): SupervisedServer<Broker> {
@@ -63,6 +82,7 @@ export class Cluster {
   async start(quietPartitions: number): Promise<void> {
     await this.startZooKeepers();
     await this.startBrokers();
+    if (this.hasAcls) await this.admin.createAcls(aclsOf(PERMISSIONS));
     await this.admin.createTopics([
       { name: ORDERS, partitions: PARTITIONS.length },
       { name: LEDGER, partitions: PARTITIONS.length },
@@ -136,6 +156,7 @@ export class Cluster {
       ...BROKER_SETTINGS,
       'broker.id': id,
       listeners: `PLAINTEXT://broker${id}:${BROKER_PORT}`,
+      ...(this.hasAcls && securedBroker(`broker${id}:${BROKER_PORT}`, ROLES)),
     };
     const { config } = loadBrokerConfig(
       Object.entries(settings).map(([key, value]) => ({

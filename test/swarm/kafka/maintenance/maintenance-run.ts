@@ -29,7 +29,8 @@ function build(sim: Simulation, calls?: readonly number[]): SystemRun {
     .slice(0, OPERATIONS_PER_RUN)
     .map((step, index) => ({ ...step, number: index + 1 }))
     .filter(({ number }) => calls?.includes(number) ?? true);
-  const cluster = new Cluster(sim);
+  const hasAcls = sim.seed % 3 === 0;
+  const cluster = new Cluster(sim, hasAcls);
   const waits = new Waits(sim);
   const notes: string[] = [];
   let operations = 0;
@@ -54,7 +55,7 @@ function build(sim: Simulation, calls?: readonly number[]): SystemRun {
   };
 
   return {
-    description: `${quietPartitions} quiet partitions, a send per partition every ${pauseMs} ms, fsyncs of ${fsyncMs} ms`,
+    description: `${quietPartitions} quiet partitions, a send per partition every ${pauseMs} ms, fsyncs of ${fsyncMs} ms${hasAcls ? ', with ACLs' : ''}`,
     faults: [],
     script: { calls: steps.map(({ number }) => number), notes, isDone: () => isDone },
     async start() {
