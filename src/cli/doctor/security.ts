@@ -9,7 +9,8 @@ import { openSocket } from '../../clients/kafka/network/open-socket.ts';
 import { securitySource } from '../../clients/kafka/security/security-source.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsSession } from '../../env/net.ts';
-import { TlsError, tlsContext } from '../../env/tls.ts';
+import { type TlsContext, TlsError, type TlsIdentity, type TlsSettings, tlsContext } from '../../env/tls.ts';
+import { firstExpiry } from '../../security/tls/certificate-validity.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { SaslHandshakeRequest, SaslHandshakeResponse } from '../../wire/kafka/messages/17-sasl-handshake.ts';
 import type { Address } from './addresses.ts';
@@ -33,17 +34,35 @@ interface Port {
  * PLAINTEXT.
  */
 export async function checkSecurity(env: Env, options: ClusterOptions): Promise<Finding[]> {
-  const source = securitySource(env, options);
+  // A context does not expose its certificate, so it is noted when the key store is loaded.
+  let identity: TlsIdentity | undefined;
+  const context = (settings: TlsSettings): TlsContext => {
+    identity ??= settings.identity;
+    return tlsContext(env, settings);
+  };
+  const source = securitySource({ ...env, tls: { context } }, options);
   try {
     const security = (await source?.get()) ?? {};
     const { bootstrap } = clusterSettings(options);
-    return (await Promise.all(bootstrap.map((address) => new Probe(env, address, security).run()))).flat();
+    const ports = await Promise.all(bootstrap.map((address) => new Probe(env, address, security).run()));
+    return [...checkOwnCertificate(identity, env.clock.nowMs()), ...ports.flat()];
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     return [{ check: 'security', verdict: 'problem', message: error.message }];
   } finally {
     source?.close();
   }
+}
+
+/** Even an expired certificate is only a warning, because a listener may not ask for it. */
+function checkOwnCertificate(identity: TlsIdentity | undefined, nowMs: number): Finding[] {
+  const first = firstExpiry({ identity });
+  if (first === undefined || first.expiresAtMs - nowMs >= SOON_DAYS * DAY_MS) return [];
+  const verb = first.expiresAtMs < nowMs ? 'expired' : 'expires';
+  const message = `this client's certificate ${first.subject} ${verb} on ${new Date(first.expiresAtMs).toISOString()}`;
+  return [
+    { check: 'security', verdict: 'warning', message, remedy: 'renew it in the key store of this client' },
+  ];
 }
 
 const protocolOf = (hasTls: boolean, hasSasl: boolean) =>

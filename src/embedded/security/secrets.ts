@@ -62,6 +62,11 @@ export function secretsFor(env: SecretsEnv, plan: Plan, kept: Secrets | undefine
       before !== undefined && authority === kept?.authority && staysValid(env, before.identity)
         ? before.identity
         : makeCertificate(env, { subject: `CN=${name}`, uses: ['client'] }, authority);
+    // Only SSL authenticates users by certificate.
+    if (plan.protocol === 'SSL' && before !== undefined && identity !== before.identity)
+      env.log.warn(
+        `the certificate of user ${name} has been renewed: give its clients the new files in users/${name}`,
+      );
     const storePassword = before?.storePassword ?? word();
     return { name, password: password ?? before?.password ?? word(), identity, storePassword };
   });

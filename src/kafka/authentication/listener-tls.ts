@@ -155,7 +155,7 @@ export async function checkStoreReplacement(env: Env, old: ListenerTls, next: Li
   // Stores that no longer work, as after their certificate has expired, must still be replaceable.
   if ((await tryHandshake(env, old, old)) !== undefined) return checkOwnHandshake(env, next);
   refuse(
-    `brokers with the old and with the new stores could not connect to each other (${failure}): add the new CA to the trust stores of all brokers first`,
+    `brokers with the old and with the new stores could not connect to each other ${withRemedy(failure, 'add the new CA to the trust stores of all brokers first')}`,
   );
 }
 
@@ -164,8 +164,16 @@ export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<voi
   const failure = await tryHandshake(env, tls, tls);
   if (failure === undefined) return;
   throw new ConfigError(
-    `listener ${tls.source.listenerName} is the inter-broker listener, but brokers with its settings cannot connect to each other (${failure}): add the CA of its key store to its trust store${storeFilesOf(tls.source)}`,
+    `listener ${tls.source.listenerName} is the inter-broker listener, but brokers with its settings cannot connect to each other ${withRemedy(failure, 'add the CA of its key store to its trust store')}${storeFilesOf(tls.source)}`,
   );
+}
+
+/** Trusting a CA does not help a certificate that has the wrong key usage. */
+function withRemedy(failure: string, trustRemedy: string): string {
+  const remedy = failure.includes('is not meant for a')
+    ? 'brokers use this certificate both as servers and as clients'
+    : trustRemedy;
+  return `(${failure}): ${remedy}`;
 }
 
 /**

@@ -51,7 +51,7 @@ const REMEDIES: Readonly<Partial<Record<TlsError['kind'], string>>> = {
   certificate:
     "trust the CA that signed the broker's certificate (ssl.ca, ssl.truststore.location), and connect with a host name that is in the certificate",
   refused:
-    'present a certificate that the broker trusts (ssl.cert and ssl.key, ssl.keystore.location), with a version and cipher that it allows',
+    'present a certificate that the broker trusts and that has not expired (ssl.cert and ssl.key, ssl.keystore.location), with a version and cipher that it allows',
   mismatch:
     'compare security.protocol, ssl.enabled.protocols and ssl.cipher.suites with those of the listener',
 };
