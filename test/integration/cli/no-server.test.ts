@@ -57,7 +57,7 @@ describe('commands whose servers do not respond', { timeout: 60_000 }, () => {
     const { stderr } = await stopped('streamkeeper', ['start', '--memory', ...connection], '');
     assert.match(
       stderr,
-      /^error: CONNECTIONLOSS: .* 300 ms: check the address, and that ZooKeeper runs there$/m,
+      /^error: CONNECTIONLOSS: .* 300 ms \(ECONNREFUSED.*\): check the address, and that ZooKeeper runs there$/m,
     );
   });
 
