@@ -34,7 +34,7 @@ function otherServers(flags: AddressFlags, environment: NodeJS.ProcessEnv): stri
   const named = addressesOf(flags.bootstrapServer ?? flags.set?.['bootstrap.servers']);
   const other = named.find((address) => !known.includes(address));
   if (other !== undefined) return `${other} is not in KAFKA_BOOTSTRAP_SERVERS`;
-  const registry = flags.schemaRegistry ?? flags.set?.['schema.registry.url'];
+  const registry = flags.schemaRegistry ?? flags.set?.['schema.registry.url'] ?? flags.set?.['url'];
   if (registry === undefined || registry === environment['SCHEMA_REGISTRY_URL']) return undefined;
   return 'the registry is not that of SCHEMA_REGISTRY_URL';
 }
