@@ -6,7 +6,7 @@ import { createNodeEnv, start } from '../../../src/embedded/index.ts';
 import type { Log } from '../../../src/env/log.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 
-const warn = mock.method(Object.getPrototypeOf(createNodeEnv().log) as Log, 'warn');
+const warn = mock.method(Object.getPrototypeOf(createNodeEnv().log) as Log, 'warn', () => {});
 const plainWarnings = () =>
   warn.mock.calls
     .map((call) => JSON.stringify(call.arguments))
