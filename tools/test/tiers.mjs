@@ -55,6 +55,7 @@ const ENTRIES = {
   quick: [
     'integration/cli/commands',
     'integration/cli/launch',
+    'integration/connect/registry-converter-settings',
     'integration/connect/rest',
     'integration/console/calls',
     'integration/console/secrets',

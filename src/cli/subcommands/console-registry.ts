@@ -34,8 +34,7 @@ export async function takeRegistryWithTls(
   for (const name of given.keys()) properties.delete(name);
   const registry = await withRegistryTrustStore(env, takeRegistry(flag, properties, env.log));
   if (registry === undefined || given.size === 0) return registry;
-  if (usesTls(registry))
-    return { ...registry, ssl: { ...registry.ssl, ...(await sslOptionsOf(env, (key) => given.get(key))) } };
+  if (usesTls(registry)) return { ...registry, ssl: await sslOptionsOf(env, given, registry.ssl) };
   env.log.warn(SSL_WITHOUT_HTTPS);
   return registry;
 }

@@ -7,6 +7,7 @@ import { generateToken } from '../../console/server/access-control.ts';
 import type { ClusterAddresses } from '../../console/server/common/clusters.ts';
 import { startConsole } from '../../console/server/console-server.ts';
 import type { Env } from '../../env/env.ts';
+import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { closeOnSignal } from '../../env/node/processes.ts';
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znodes/broker-id.ts';
@@ -60,12 +61,14 @@ interface ConsoleFlags extends ConnectionFlags {
 
 /** The `console` subcommand. Serves the web console until it receives a signal. */
 export async function serveConsole(context: SubcommandContext<ConsoleFlags>): Promise<number> {
-  const { env, output, flags } = context;
+  const { output, flags } = context;
+  // Other subcommands hide the log's warnings, such as that of a certificate that cannot be reloaded.
+  const env = createNodeEnv({ logLevel: 'warn' });
   acceptStopRequests('console', (message) => output.warn(message));
   const { host, port, readOnly: isReadOnly } = flags;
   const given = givenToken(env, flags.tokenFile);
   const connect = await connectAddressOf(env, flags.connectUrl);
-  const { isSecured, ...clusters } = await clustersOf(context);
+  const { isSecured, ...clusters } = await clustersOf({ ...context, env });
   // Generate a token, so that other users cannot use the console to reach a cluster that they have no
   // credentials for.
   const needsToken = isSecured || connect.connectAuth !== undefined || !isLoopback(host);

@@ -12,6 +12,7 @@ import {
 } from '../../formats/common/registry-error.ts';
 import { HttpClient } from '../../http/http-client.ts';
 import { redactSecrets } from '../../security/secret-settings.ts';
+import { reloadingContexts } from '../../security/tls/ssl-options.ts';
 import { fitsHeader, type Instance, invalid, type Settings } from './options.ts';
 
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
@@ -45,13 +46,16 @@ export class InstanceClient {
 
   constructor(env: Env, { url, auth }: Instance, settings: Settings, closing: AbortSignal) {
     const { ssl, timeoutMs, maxResponseBytes } = settings;
+    const reloading = ssl && reloadingContexts.get(ssl);
     this.url = url;
     this.env = env;
     this.closing = closing;
     this.#settings = settings;
     this.#auth = auth;
     this.#http = new HttpClient(env, {
-      tls: url.startsWith('https:') ? tlsContext(env, ssl ? { nodeOptions: ssl } : {}) : undefined,
+      tls: url.startsWith('https:')
+        ? (reloading ?? tlsContext(env, ssl ? { nodeOptions: ssl } : {}))
+        : undefined,
       connectTimeoutMs: timeoutMs,
       readTimeoutMs: timeoutMs,
       maxResponseBytes,

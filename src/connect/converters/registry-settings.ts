@@ -94,7 +94,7 @@ export async function optionsOf(config: Config, context: PluginContext): Promise
   const { env, settings } = context;
   const { urls } = usableUrls(config, context);
   const hasSsl = hasTls(urls) && Object.keys(settings).some(isSslProperty);
-  const ssl = hasSsl ? await sslOptionsOf(env, (key) => settings[key]) : undefined;
+  const ssl = hasSsl ? await sslOptionsOf(env, new Map(Object.entries(settings))) : undefined;
   return { url: urls, auth: authOf(config), ssl };
 }
 

@@ -2,7 +2,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
 import { type TlsContext, type TlsIdentity, tlsContext } from '../../env/tls.ts';
-import { refuseExpired } from './certificate-validity.ts';
+import { checkValidity } from './certificate-validity.ts';
 import { reloadingContext } from './reloading.ts';
 import { StoreError } from './store.ts';
 import { importStoreReaders, readNamedFile } from './store-settings.ts';
@@ -46,7 +46,7 @@ export async function httpsContext(
     load: async () => initial,
     async reload(absolute) {
       const renewed = await readIdentity(env, { cert: absolute(files.cert), key: absolute(files.key) });
-      refuseExpired(renewed.chain, env.clock.nowMs());
+      checkValidity(renewed.chain, env.clock.nowMs());
       return tlsContext(env, { identity: renewed, trusted: [] });
     },
   });

@@ -1,3 +1,5 @@
+import type { TlsContext } from '../../env/tls.ts';
+
 /**
  * Options for Node's `tls.connect`; options not listed here also work. Keys and certificates are PEM
  * contents, not paths.
@@ -22,6 +24,9 @@ export interface SslOptions {
   /** OpenSSL cipher names, separated by colons. */
   ciphers?: string | undefined;
 }
+
+/** For options that were read from files, the context that follows changes of those files. */
+export const reloadingContexts: WeakMap<SslOptions, TlsContext> = new WeakMap();
 
 /** Detects mistakes that Node ignores, after which the handshake would fail with a misleading error. */
 export function mistakeInSsl(ssl: true | SslOptions): string | undefined {

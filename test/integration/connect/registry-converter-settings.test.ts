@@ -69,6 +69,31 @@ test('converters and the CLI use the stores of schema.registry.ssl.*', async (t)
   );
 });
 
+test('a converter reloads the stores of schema.registry.ssl.*, unless the certificate has expired', async (t) => {
+  const { url } = await secureRegistryOf(t, pki.server());
+  const stores = pki.kafkaProperties('/renewed', pki.foreign(), 'PEM');
+  const [keyStore = '', trustStore = ''] = [
+    stores['ssl.keystore.location'],
+    stores['ssl.truststore.location'],
+  ];
+  const settings = { [URL_KEY]: url, ...prefixed(stores) };
+  const writeAfter = async (change: () => void) => {
+    const converter = await open(t, settings);
+    change();
+    return converter.fromConnect('t', undefined, 'x');
+  };
+  // The sizes of the files differ, because their times may not.
+  assert.ok(
+    await writeAfter(() => pki.kafkaProperties('/renewed', pki.client(`CN=${'x'.repeat(60)}`), 'PEM')),
+  );
+  await assert.rejects(
+    writeAfter(() => pki.writeTrustStore(trustStore, pki.foreign().chain)),
+    /certificate/,
+  );
+  pki.writeTrustStore(trustStore);
+  assert.ok(await writeAfter(() => pki.writeKeyStore(keyStore, pki.expired())));
+});
+
 test("a converter verifies the registry's host name unless that is turned off", async (t) => {
   const { url } = await secureRegistryOf(t, pki.wrongHost());
   const settings = { [URL_KEY]: url, ...prefixed(pki.inlineProperties(pki.client())) };
