@@ -19,11 +19,9 @@ export const SSL_WITHOUT_HTTPS =
 export const isSslProperty = (key: string): boolean => key.startsWith(nameOf('ssl.'));
 
 /** Reads and reloads the stores as a Kafka client does. Throws ConfigError or TlsError. */
-export async function sslOptionsOf(
-  env: Env,
-  properties: Properties,
-  defaults?: SslOptions,
-): Promise<SslOptions> {
+export async function sslOptionsOf(env: Env, given: Properties, defaults?: SslOptions): Promise<SslOptions> {
+  // Connect confines the trimmed path.
+  const properties = withStorePaths(given, (path) => path.trim());
   const initial = { ...defaults };
   const context = await reloadingContext(env, {
     owner: 'TLS to the schema registry',

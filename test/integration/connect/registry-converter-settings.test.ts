@@ -76,7 +76,7 @@ test('a converter reloads the stores of schema.registry.ssl.*, unless the certif
     stores['ssl.keystore.location'],
     stores['ssl.truststore.location'],
   ];
-  const settings = { [URL_KEY]: url, ...prefixed(stores) };
+  const settings = { [URL_KEY]: url, ...prefixed({ ...stores, 'ssl.keystore.location': `${keyStore} ` }) };
   const writeAfter = async (change: () => void) => {
     const converter = await open(t, settings);
     change();
