@@ -155,7 +155,7 @@ export async function checkStoreReplacement(env: Env, old: ListenerTls, next: Li
   // Stores that no longer work, as after their certificate has expired, must still be replaceable.
   if ((await tryHandshake(env, old, old)) !== undefined) return checkOwnHandshake(env, next);
   refuse(
-    `brokers with the old and with the new stores could not connect to each other ${withRemedy(failure, 'add the new CA to the trust stores of all brokers first')}`,
+    `brokers with the old and with the new stores could not connect to each other ${withRemedy(failure, 'add the new CA to the trust stores of all brokers first, with the previous key store in place')}`,
   );
 }
 

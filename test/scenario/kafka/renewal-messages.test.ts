@@ -58,7 +58,10 @@ describe('messages about certificate renewal', () => {
         /clientAuth\): brokers use .* as clients$/,
       );
       await assert.rejects(checkOwnHandshake(env, serverOnly), /clientAuth\): brokers use .* as clients$/);
-      await assert.rejects(checkStoreReplacement(env, old, foreign), /\): add the new CA/);
+      await assert.rejects(
+        checkStoreReplacement(env, old, foreign),
+        /\): add the new CA .* with the previous key store/,
+      );
       await assert.rejects(checkOwnHandshake(env, foreign), /\): add the CA of its key store/);
     }));
 
