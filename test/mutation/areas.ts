@@ -15,8 +15,11 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   transactions: ['kafka/coordinator/transaction'],
   shares: ['kafka/coordinator/share', 'kafka/share'],
   zab: ['zookeeper/zab', 'zookeeper/election'],
+  quorum: ['zookeeper/server/quorum'],
   sessions: ['zookeeper/session', 'zookeeper/server/roles'],
   authorizer: ['kafka/authorizer'],
+  doctor: ['cli/doctor'],
+  cluster: ['clients/kafka/cluster'],
   producer: ['clients/kafka/producer'],
   consumer: ['clients/kafka/consumer'],
   streams: ['assignment', 'operators', 'restore', 'runtime', 'state', 'task'].map(

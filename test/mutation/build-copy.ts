@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { transformSync } from 'rolldown/utils';
 import { Workspace } from '../../tools/workspace.ts';
@@ -26,18 +26,22 @@ export class BuildCopy {
     for (const name of readdirSync(ROOT)) {
       if (name !== 'dist') symlinkSync(join(ROOT, name), join(this.root, name));
     }
-    cpSync(join(ROOT, 'dist'), join(this.root, 'dist'), { recursive: true });
+    cpSync(join(ROOT, 'dist'), join(this.root, 'dist'), {
+      recursive: true,
+      filter: (path) => !path.endsWith('.map'),
+    });
   }
 
   /** The compiled module of a source file, such as `src/base/bytes.ts`. */
   compiled(file: string): string {
-    return join(this.root, 'dist', file.replace(/\.ts$/, '.js'));
+    return join(this.root, 'dist', file.replace(/\.tsx?$/, '.js'));
   }
 
-  /** Compiles `source` in place of the file's own. */
+  /** Compiles `source` in place of the file's own. A file of the console's page has no module unless a test imports it. */
   replace(file: string, source: string): void {
-    const code = compile(file, source);
     const path = this.compiled(file);
+    if (!existsSync(path)) return;
+    const code = compile(file, source);
     if (!this.originals.has(path)) this.originals.set(path, readFileSync(path));
     writeFileSync(path, code);
   }

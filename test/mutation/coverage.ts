@@ -1,5 +1,5 @@
 /** Finds out which test files could notice a mutation: those that run its statement, or in which it would change its condition. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { repositoryPath } from '../support/paths.ts';
@@ -22,30 +22,58 @@ export interface Coverage extends TestFile {
   readonly reached: ReadonlySet<string>;
 }
 
-/** Measures the test files that are new or changed, or all of them. Throws if a test fails. */
-export async function measureCoverage(
-  copy: BuildCopy,
-  sources: readonly Source[],
-  tests: readonly TestFile[],
-  measuresAll: boolean,
-): Promise<Coverage[]> {
-  const cacheFile = (file: string): string =>
-    join(CACHE, `${digest(file + readFileSync(copy.compiled(file), 'utf8'))}.json`);
-  const missing = tests.filter(({ file }) => measuresAll || !existsSync(cacheFile(file)));
+export interface CoverageRequest {
+  readonly sources: readonly Source[];
+  readonly drawn: readonly Mutation[];
+  readonly tests: readonly TestFile[];
+  readonly jobs: number;
+  readonly measuresAll: boolean;
+}
+
+interface CachedFile extends PassedFile {
+  /** The name of the file that lists the mutations that had a probe. */
+  readonly probed?: string;
+}
+
+const readCached = <T>(name: string): T => JSON.parse(readFileSync(join(CACHE, name), 'utf8')) as T;
+
+/**
+ * Measures the test files that are new or changed, or that were measured without a probe for a drawn mutation.
+ * Throws if a test fails.
+ */
+export async function measureCoverage(copy: BuildCopy, request: CoverageRequest): Promise<Coverage[]> {
+  const { sources, drawn, tests, jobs, measuresAll } = request;
+  mkdirSync(CACHE, { recursive: true });
+  const cached = readdirSync(CACHE);
+  const cacheName = (file: string): string =>
+    `${digest(file + readFileSync(copy.compiled(file), 'utf8'))}.json`;
+  const sufficient = cached.filter((name) => {
+    const ids = new Set(name.startsWith('probed-') ? readCached<string[]>(name) : []);
+    return drawn.every(({ id }) => ids.has(id));
+  });
+  const isUsable = (name: string): boolean =>
+    cached.includes(name) && sufficient.includes(readCached<CachedFile>(name).probed ?? '');
+  const missing = tests.filter(({ file }) => measuresAll || !isUsable(cacheName(file)));
   if (missing.length > 0) {
-    mkdirSync(CACHE, { recursive: true });
+    const ids = JSON.stringify(sources.flatMap(({ mutations }) => mutations.map(({ id }) => id)));
+    const probed = `probed-${digest(ids)}.json`;
+    writeFileSync(join(CACHE, probed), ids);
     const probes = pathToFileURL(copy.compiled('test/mutation/probes.ts')).href;
     for (const { file, text, mutations } of sources) copy.replace(file, addProbes(text, mutations, probes));
     let count = 0;
-    const failure = await firstFailure(copy, missing, CPU_LIMIT_S, (passed) => {
-      writeFileSync(cacheFile(passed.file), JSON.stringify(passed));
-      if (count++ % 25 === 0) console.error(`measuring coverage: test file ${count} of ${missing.length}`);
-    });
-    if (failure !== undefined) throw new Error(`a test fails without a mutation: ${failure}`);
+    const measure = async (job: number): Promise<void> => {
+      const own = missing.filter((_, index) => index % jobs === job);
+      const failure = await firstFailure(copy, own, CPU_LIMIT_S, (passed) => {
+        writeFileSync(join(CACHE, cacheName(passed.file)), JSON.stringify({ probed, ...passed }));
+        if (count++ % 25 === 0) console.error(`measuring coverage: test file ${count} of ${missing.length}`);
+      });
+      if (failure !== undefined) throw new Error(`a test fails without a mutation: ${failure}`);
+    };
+    await Promise.all(Array.from({ length: jobs }, (_, job) => measure(job)));
     copy.restore();
   }
   return tests.map((test) => {
-    const { cpuMs, reached } = JSON.parse(readFileSync(cacheFile(test.file), 'utf8')) as PassedFile;
+    const { cpuMs, reached } = readCached<CachedFile>(cacheName(test.file));
     const loadingMs = test.needsOwnProcess ? LOADING_MS.ownProcess : LOADING_MS.shared;
     return { ...test, cpuMs: cpuMs + loadingMs, reached: new Set(reached) };
   });

@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { repositoryPath } from '../support/paths.ts';
 import type { BuildCopy } from './build-copy.ts';
@@ -17,14 +18,13 @@ export interface PassedFile {
 
 /** For a test that waits forever without using the CPU. */
 const SILENCE_LIMIT_MS = 180_000;
-const RUNS_BUNDLES = /^test\/(?:integration\/|scenario\/testkit\/planted-bugs)/;
 
-/** The files of `npm test`, except those that run the bundles, which are not mutated. */
+/** The files of `npm test`. */
 export function listTestFiles(): TestFile[] {
   const json = execFileSync(process.execPath, [repositoryPath('tools/test/main.mjs'), '--list'], {
     encoding: 'utf8',
   });
-  return (JSON.parse(json) as TestFile[]).filter(({ file }) => !RUNS_BUNDLES.test(file));
+  return JSON.parse(json) as TestFile[];
 }
 
 async function runProcess(
@@ -38,11 +38,27 @@ async function runProcess(
   // A limit on CPU time ends an endless loop, and does not depend on the machine's load.
   const child = spawn('sh', ['-c', `ulimit -t ${Math.ceil(cpuLimitS)}; exec "$@" 2>&1`, 'sh', ...command], {
     cwd: copy.root,
-    env: { ...process.env, STREAMKEEPER_SEEDS: 'first', NODE_EXTRA_CA_CERTS: undefined },
+    env: {
+      ...process.env,
+      STREAMKEEPER_SEEDS: 'first',
+      NODE_EXTRA_CA_CERTS: undefined,
+      XDG_CACHE_HOME: join(copy.root, 'dist/cache'),
+    },
     stdio: ['ignore', 'pipe', 'inherit'],
+    detached: true,
   });
+  // Ends the process group, because a failed test may have started servers.
+  const kill = (): void => {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+  };
+  process.prependListener('exit', kill);
+  child.once('exit', kill);
   const exited = once(child, 'exit');
-  const silence = setTimeout(() => child.kill('SIGKILL'), SILENCE_LIMIT_MS);
+  const silence = setTimeout(kill, SILENCE_LIMIT_MS);
   let passedCount = 0;
   let failure: string | undefined;
   let uncaught: string | undefined;
@@ -51,7 +67,7 @@ async function runProcess(
     uncaught ??= /^(?:# )?(\w*Error\b.*)/.exec(line)?.[1];
     failure = /^ *not ok \d+ - (?!.*# TODO)(.*)/.exec(line)?.[1];
     if (failure !== undefined) {
-      child.kill('SIGKILL');
+      kill();
       break;
     }
     const [, json] = /^# passed (\{.*)/.exec(line) ?? [];
@@ -61,6 +77,7 @@ async function runProcess(
   }
   const [code, signal] = await exited;
   clearTimeout(silence);
+  process.off('exit', kill);
   if (code === 0 && failure === undefined) return undefined;
   const ending = signal === 'SIGKILL' ? 'does not end' : `ends with ${signal ?? code}`;
   return `${files[passedCount] ?? files.at(-1)}: ${failure ?? uncaught ?? ending}`;

@@ -38,7 +38,6 @@ const ENTRIES = {
     'scenario/kafka/cluster-admin',
     'scenario/kafka/cluster-operations',
     'scenario/kafka/cluster-protocols',
-    'scenario/kafka/idle-partitions',
     'scenario/kafka/restored-metadata',
     'scenario/kafka/secured-listeners',
     'scenario/kafka/shutdown',

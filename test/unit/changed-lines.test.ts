@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { test } from 'node:test';
+import { Workspace } from '../../tools/workspace.ts';
+import { changedLines } from '../mutation/changed-lines.ts';
+
+const skip = spawnSync('git', ['--version']).status !== 0 && 'git is not installed';
+
+test('mutate --since draws from edited lines and new files of src, not from renamed or deleted ones', {
+  skip,
+}, (t) => {
+  const workspace = new Workspace('changed-lines');
+  t.after(() => workspace.remove());
+  const git = (...args: string[]) =>
+    execFileSync('git', args, { cwd: workspace.path, encoding: 'utf8', stdio: 'pipe' });
+  for (const folder of ['src/a', 'test']) mkdirSync(`${workspace.path}/${folder}`, { recursive: true });
+  workspace.file('src/a/edited.ts', 'a\nb\nc\nd\ne\n');
+  workspace.file('src/deleted.ts', 'deleted\n');
+  workspace.file('src/moved.ts', 'moved\n');
+  git('init');
+  git('add', '.');
+  const tree = git('write-tree').trim();
+  workspace.file('src/a/edited.ts', 'A\nb\nd\nx\ny\ne\n');
+  workspace.file('src/new.tsx', 'new\n');
+  workspace.file('test/other.ts', 'other\n');
+  git('rm', '--force', 'src/deleted.ts');
+  git('mv', 'src/moved.ts', 'src/renamed.ts');
+  assert.deepEqual(Object.fromEntries(changedLines(workspace.path, tree)), {
+    'src/a/edited.ts': [
+      [1, 1],
+      [4, 5],
+    ],
+    'src/new.tsx': [[1, Infinity]],
+  });
+  assert.throws(() => changedLines(workspace.path, 'unknown'), /unknown/);
+});
