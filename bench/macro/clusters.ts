@@ -1,5 +1,5 @@
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
-import { produceJson } from './applications/measure-applications.ts';
+import { produceJson } from './applications/produce-json.ts';
 import { Bed } from './bed.ts';
 import { type Brokers, brokerConfig } from './brokers.ts';
 import { ensembleSteps } from './ensembles.ts';

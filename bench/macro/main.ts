@@ -5,7 +5,6 @@ import { parseArgs } from 'node:util';
 import { SOFTWARE_VERSION } from '../../src/base/software-version.ts';
 import { Missing, Toolbox } from '../../tools/peers/toolbox.ts';
 import { Workspace } from '../../tools/workspace.ts';
-import { applications } from './applications/measure-applications.ts';
 import { commonLoads } from './applications/measure-common.ts';
 import { steady } from './applications/measure-steady.ts';
 import { stopShared } from './bed.ts';
@@ -41,7 +40,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --rounds    measured turns of each load (default 3 to 11, depending on the load)
   --quick     small loads, one turn: checks that the benchmarks work; the figures are not meaningful
   --only      benchmarks whose names contain one of these texts, or whole tables: headline, clients, orders, handlers, streams,
-              lmdb, connect, testkit, common, hosts, latency, requests, replayed, applications, steady, servers (headline and all of the following),
+              lmdb, connect, testkit, common, hosts, latency, requests, replayed, steady, servers (headline and all of the following),
               servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
               runs only if it is selected
   --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed;
@@ -63,7 +62,6 @@ const tables = [
   latency,
   requests,
   replayedRequests,
-  applications,
   ...steady,
   clients,
   clientLoads,
@@ -91,17 +89,9 @@ class BaselineToolbox extends Toolbox {
 function matches(name: string, text: string): boolean {
   const named = [
     // `connect` is not searched for as a text, because other benchmarks have "connection" in their names.
-    ...[
-      headline,
-      commonLoads,
-      threeHosts,
-      latency,
-      requests,
-      applications,
-      connect,
-      testKit,
-      clientLoads,
-    ].filter(({ marker }) => text === marker),
+    ...[headline, commonLoads, threeHosts, latency, requests, connect, testKit, clientLoads].filter(
+      ({ marker }) => text === marker,
+    ),
     ...serverTables.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`),
   ];
   if (named.length === 0) return name.toLowerCase().includes(text);
@@ -140,7 +130,7 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
     writeFileSync(file, putTable(readFileSync(file, 'utf8'), section.marker, table));
   put(page, `${caption}\n\n${text}`);
   const readmeFile = join(job.toolbox.root, 'README.md');
-  if (readme !== undefined) put(readmeFile, readme);
+  if (readme !== undefined) put(readmeFile, `${caption}\n\n${readme}`);
   const measurements = readFileSync(join(job.toolbox.root, pageOf(single)), 'utf8');
   const benchmarks = readFileSync(join(job.toolbox.root, pageOf(latency)), 'utf8');
   writeFileSync(

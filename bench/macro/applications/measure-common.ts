@@ -6,7 +6,7 @@ import { compared, type Section } from '../section.ts';
 import { type Figure, markdown, medianCell, spreadCell } from '../table.ts';
 import { type Job, type Load, THOROUGH } from '../turns.ts';
 import { mainThreadMeter } from '../usage.ts';
-import { produceJson } from './measure-applications.ts';
+import { produceJson } from './produce-json.ts';
 
 interface CommonLoad extends Load<Brokers> {
   readonly figures: readonly [rate: Figure, cpu: Figure, mainThread: Figure];

@@ -1,7 +1,7 @@
 /** Requests with many partitions or groups: from Java's clients, and replayed by a light client. */
 import { replayLoads } from '../../replay/all-loads.ts';
 import type { ReplayLoad } from '../../replay/load.ts';
-import { produceJson } from '../applications/measure-applications.ts';
+import { produceJson } from '../applications/produce-json.ts';
 import { Bed, Shared } from '../bed.ts';
 import { type Brokers, startSingle } from '../brokers.ts';
 import { APACHE, BASELINE, killedLater, OURS, startEach, withApache } from '../makes.ts';

@@ -2,11 +2,9 @@
 import assert from 'node:assert/strict';
 import { type Throughput, throughputFigures } from '../java-loads.ts';
 import { javaCommand, Tool } from '../program.ts';
-import { compared } from '../section.ts';
 import { createTopic, deleteTopic } from '../topics.ts';
 import { sized, THOROUGH } from '../turns.ts';
 import { cpuMeter } from '../usage.ts';
-import { brokersBed, withBothApaches } from './sides.ts';
 
 const producer = new Tool(async (job) =>
   javaCommand(job, 'applications/ApplicationTurns', await job.toolbox.apache()),
@@ -39,18 +37,3 @@ export function produceJson(
     },
   };
 }
-
-export const applications = compared({
-  marker: 'applications',
-  ...withBothApaches,
-  steps: brokersBed(1).steps(
-    ...['none', 'lz4', 'snappy', 'gzip'].map((codec) =>
-      produceJson(
-        `keyed JSON, 12 partitions, ${codec === 'none' ? 'uncompressed' : codec}`,
-        12,
-        codec === 'gzip' ? 30_000 : 80_000,
-        [`compression.type=${codec}`, 'linger.ms=5'],
-      ),
-    ),
-  ),
-});
