@@ -9,7 +9,7 @@
 // With STREAMKEEPER_FULL_RUN=1, the quick tests run all their seeds, so --seeds leaves them out, and all files are linted.
 //
 // Plain JavaScript: it runs before there is anything compiled.
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -65,23 +65,10 @@ async function build(withDeclarations) {
   return step('build', 'tools/build/main.mjs', '--verbose', 'modules', 'bundles', 'declarations');
 }
 
-/** The files that differ from the branch `main`, or everything if git cannot tell or the rules have changed. */
-function pathsToLint() {
-  const lists = [
-    ['diff', '-z', '--name-only', '--diff-filter=d', '--merge-base', 'main'],
-    ['ls-files', '-z', '--others', '--exclude-standard'],
-  ].map((args) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' }));
-  if (IS_FULL_RUN || lists.some(({ status }) => status !== 0)) return ['.'];
-  const changed = lists.flatMap(({ stdout }) => stdout.split('\0').slice(0, -1));
-  return changed.includes('biome.json') ? ['.'] : changed;
-}
-
 async function lint() {
-  const paths = pathsToLint();
   const results = await Promise.all([
     step('page', COMPILER, '-p', 'src/console/page'),
-    paths.length === 0 ||
-      step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '--no-errors-on-unmatched', ...paths),
+    step('biome', 'tools/test/lint-changed.mjs'),
   ]);
   return results.every(Boolean);
 }
