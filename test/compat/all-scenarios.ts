@@ -132,6 +132,7 @@ import { zookeeperRollingScenarios } from './scenarios/zookeeper/zookeeper-rolli
 import { zookeeperSecuredEnsembleScenario } from './scenarios/zookeeper/zookeeper-secured-ensemble.ts';
 import { zookeeperSecurityScenarios } from './scenarios/zookeeper/zookeeper-security.ts';
 import { zookeeperShellScenario } from './scenarios/zookeeper/zookeeper-shell.ts';
+import { securityTasksScenario } from './security-tasks/scenario.ts';
 
 /** In the order of the table. */
 export const allScenarios: readonly Scenario[] = [
@@ -228,6 +229,7 @@ export const allScenarios: readonly Scenario[] = [
   fullDisksScenario,
   tokensMixedScenario,
   securedStartScenario,
+  securityTasksScenario,
   ...migrationRoundTripScenarios,
   migrationKillsScenario,
   migrationScaleScenario,

@@ -446,22 +446,31 @@ export class Toolbox {
     return readFileSync(join(dir, 'node_modules/axe-core/axe.min.js'), 'utf8');
   }
 
-  /** Debian's Prometheus, unpacked: installed, it would be started as a service. */
   async prometheus(): Promise<{ prometheus: string; promtool: string }> {
-    const dir = await this.once('prometheus', (target) =>
+    const dir = await this.unpacked('prometheus');
+    return { prometheus: join(dir, 'usr/bin/prometheus'), promtool: join(dir, 'usr/bin/promtool') };
+  }
+
+  async nginx(): Promise<string> {
+    const path = '/usr/sbin/nginx';
+    return this.program(existsSync(path) ? path : join(await this.unpacked('nginx'), path), ['-v']);
+  }
+
+  /** The directory with the files of a Debian package that would start a service if it were installed. */
+  private unpacked(debianPackage: string): Promise<string> {
+    return this.once(debianPackage, (target) =>
       exclusively('apt', async () => {
         try {
           if (process.getuid?.() === 0) await run('apt-get', ['update', '-qq'], { timeoutMs: 300_000 });
-          await run('apt-get', ['download', 'prometheus'], { cwd: target, timeoutMs: 600_000 });
+          await run('apt-get', ['download', debianPackage], { cwd: target, timeoutMs: 600_000 });
         } catch {
-          throw new Missing('prometheus');
+          throw new Missing(debianPackage);
         }
         for (const name of readdirSync(target).filter((file) => file.endsWith('.deb'))) {
           await run('dpkg-deb', ['-x', name, '.'], { cwd: target });
         }
       }),
     );
-    return { prometheus: join(dir, 'usr/bin/prometheus'), promtool: join(dir, 'usr/bin/promtool') };
   }
 
   /** Installs Debian's packages unless they are present. Only root can do that. */

@@ -10,6 +10,10 @@ const NOT_RUN = [
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  // The scenario fails if it leaves out a block.
+  ...Array<string>(17).fill(
+    'docs/operations/security-tasks.md: the compat scenario "security tasks" runs it',
+  ),
   'docs/operations/running.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
   'docs/operations/running.md: needs root and systemd',
   'docs/operations/listeners.md: needs a ZooKeeper',

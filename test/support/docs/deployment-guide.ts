@@ -1,14 +1,33 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { repositoryPath } from '../paths.ts';
-import { readBlocks } from './page.ts';
+import { type Block, readBlocks } from './page.ts';
 
-const PAGE = 'docs/operations/deploying-a-cluster.md';
-const blocks = readBlocks(PAGE, readFileSync(repositoryPath(PAGE), 'utf8'));
+/** The code blocks of a page whose test selects and runs them itself. */
+export class Guide {
+  /** The blocks that {@link block} has not returned yet. */
+  readonly unused: Set<Block>;
+  private readonly page: string;
+  private readonly blocks: readonly Block[];
+
+  constructor(page: string) {
+    this.page = page;
+    this.blocks = readBlocks(page, readFileSync(repositoryPath(page), 'utf8'));
+    this.unused = new Set(this.blocks);
+  }
+
+  /** The first block that contains the text. */
+  block(text: string): string {
+    const found = this.blocks.find((block) => block.text.includes(text));
+    assert(found !== undefined, `${this.page} has no block with ${text}`);
+    this.unused.delete(found);
+    return found.text;
+  }
+}
+
+const deploymentGuide = new Guide('docs/operations/deploying-a-cluster.md');
 
 /** The first block of the deployment guide that contains the text. */
 export function documented(text: string): string {
-  const found = blocks.find((block) => block.text.includes(text));
-  assert(found !== undefined, `${PAGE} has no block with ${text}`);
-  return found.text;
+  return deploymentGuide.block(text);
 }

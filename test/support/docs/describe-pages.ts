@@ -27,6 +27,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/operations/maintenance.md',
   'docs/operations/moving-to-apache-kafka.md',
   'docs/operations/security.md',
+  'docs/operations/security-tasks.md',
   'docs/testing/other-languages.md',
   'docs/testing/simulation.md',
   'docs/testing/virtual-time.md',
