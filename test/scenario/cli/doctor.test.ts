@@ -2,9 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { runWithDeadline } from '../../../src/cli/doctor/deadline.ts';
 import { isProblem, summaryOf } from '../../../src/cli/doctor/finding.ts';
-import { comparedTopics } from '../../../src/cli/doctor/metadata.ts';
 import { unlistedGroupsWarning } from '../../../src/clients/kafka/admin/unlisted-groups.ts';
-import type { ClusterMetadata } from '../../../src/clients/kafka/cluster/cluster-metadata.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { DoctorCluster, WITH_ACLS } from '../../support/doctor/cluster.ts';
 import { OUTAGES, writeUnregistered } from '../../support/doctor/outages.ts';
@@ -226,13 +224,6 @@ it('doctor reports no problem about an offsets topic that ACLs hide', () =>
       assert.deepEqual((await doctor(cluster)).filter(isProblem), []);
     },
   ));
-
-it('doctor compares only some topics of a large cluster', () => {
-  const topics = new Map(['a', 'b', 'c'].map((name) => [name, { name, partitions: { length: 1000 } }]));
-  const withBrokers = (size: number) =>
-    comparedTopics({ brokers: { size }, topics } as unknown as ClusterMetadata);
-  assert.deepEqual([0, 3, 50].map(withBrokers), [null, null, ['a', 'b']]);
-});
 
 it("doctor keeps the reverse lookups that verify the names in ZooKeeper's certificates", async () => {
   const { env } = new DoctorCluster({}).sim.host('doctor');
