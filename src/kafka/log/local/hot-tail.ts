@@ -58,13 +58,19 @@ export class HotTailBudget {
     return this.usedBytes;
   }
 
+  /** The queue has a limit too, because the entries of deleted logs stay in it behind an older chunk. */
+  private get isWithinLimit(): boolean {
+    const queueBytes = (this.queue.length - this.head) * CHUNK_OVERHEAD_BYTES;
+    return Math.max(this.usedBytes, queueBytes) <= this.limitBytes;
+  }
+
   /** Called when a tail adds a chunk. The queue has one entry per chunk, in append order. */
   added(tail: HotTail, bytes: number): void {
     this.usedBytes += bytes;
     this.queue.push(tail);
     for (;;) {
       const oldest = this.queue[this.head];
-      if (oldest === undefined || (this.usedBytes <= this.limitBytes && !oldest.hasForgotten)) break;
+      if (oldest === undefined || (this.isWithinLimit && !oldest.hasForgotten)) break;
       this.head += 1;
       oldest.dropOldest();
     }

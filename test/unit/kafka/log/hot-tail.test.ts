@@ -120,6 +120,27 @@ describe('hot tail', () => {
     assert.equal(tail.startOffset, 0);
   });
 
+  it('keeps a limited number of cleared tails behind the chunk of an idle log', () => {
+    const budget = new HotTailBudget(10 * 256);
+    const written = (): HotTail => {
+      const tail = new HotTail(budget);
+      tail.add(Buffer.alloc(1), 0, 0, 0, 0);
+      return tail;
+    };
+    for (let round = 0; round < 2; round += 1) {
+      const idle = written();
+      const cleared = Array.from({ length: 9 }, () => {
+        const tail = written();
+        tail.clear();
+        return tail;
+      });
+      assert.equal(idle.startOffset, 0);
+      written().clear();
+      assert.equal(idle.startOffset, undefined);
+      assert.ok(cleared.every((tail) => !tail.hasForgotten));
+    }
+  });
+
   it('charges the tails of a budget fairly after one of them was emptied', () => {
     const budget = new HotTailBudget(10.5 * MEGABYTE);
     const [emptied, other] = [tailWithReader(budget), tailWithReader(budget)];
