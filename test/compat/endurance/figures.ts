@@ -51,7 +51,7 @@ export function checkLevels(steady: readonly Sample[], servers: readonly Server[
   assert.equal(growing.length, 0, `still growing: ${growing.join(', ')}`);
   return trends.some(({ trend }) => trend === undefined)
     ? `NOT JUDGED, because the samples of the steady phase span less than ${MIN_STEADY_MINUTES} minutes`
-    : `all ${trends.length} series are level`;
+    : `all ${trends.length} series are within their tolerance, which a slow leak can be too: see the slopes`;
 }
 
 export function checkProgress(steady: readonly Sample[]): string {
@@ -66,13 +66,14 @@ export function checkProgress(steady: readonly Sample[]): string {
   return names.map((name) => `${name}: ${last.progress[name]}`).join(', ');
 }
 
-/** Each cell has the two levels that were compared, or the median of a series that is too short to judge. */
+/** Each cell has the two levels that were compared and their slope, or the median of a series that is too short to judge. */
 export function usageTable(steady: readonly Sample[], servers: readonly Server[]): string {
   const cell = (server: Server, metric: Metric): string => {
     const points = seriesOf(steady, server, metric);
     const trend = levelOff(points, metric);
     if (trend === undefined) return medianCell(points.map(([, value]) => value));
-    return `${format(trend.early)} to ${format(trend.late)}${trend.isLevel ? '' : ' (growing)'}`;
+    const slope = `${trend.perHour < 0 ? '-' : '+'}${format(Math.abs(trend.perHour))}/h`;
+    return `${format(trend.early)} to ${format(trend.late)}, ${slope}${trend.isLevel ? '' : ' (growing)'}`;
   };
   return markdown(
     ['Server', ...METRICS.map(({ name, unit }) => `${name} (${unit})`)],

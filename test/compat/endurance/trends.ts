@@ -17,6 +17,8 @@ export interface Tolerance {
 export interface Trend {
   readonly early: number;
   readonly late: number;
+  /** The slope between the two levels. */
+  readonly perHour: number;
   readonly isLevel: boolean;
 }
 
@@ -36,7 +38,8 @@ export function levelOff(points: readonly Point[], { fraction, amount }: Toleran
     );
   };
   const [early, late] = [levelFrom(WARM_UP_MINUTES), levelFrom(end - third)];
-  return { early, late, isLevel: late - early <= Math.max(early * fraction, amount) };
+  const perHour = ((late - early) / (2 * third)) * 60;
+  return { early, late, perHour, isLevel: late - early <= Math.max(early * fraction, amount) };
 }
 
 /** The most minutes between two samples of a counter in which it did not rise. */

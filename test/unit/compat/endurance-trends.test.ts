@@ -41,6 +41,14 @@ it('the level-off rule passes a sawtooth, growth in the warm-up, a short peak an
   );
 });
 
+it('the level-off rule reports the slope of a series that passes', () => {
+  const trend = levelOff(
+    series((minute) => 100 + minute / 4),
+    { fraction: 0.1, amount: 0 },
+  );
+  assert.deepEqual([trend?.isLevel, trend?.perHour], [true, 15]);
+});
+
 it('the level-off rule does not judge a short series', () => {
   assert.equal(
     isLevel((minute) => minute, 27),
