@@ -54,6 +54,7 @@ const ENTRIES = {
   quick: [
     'integration/cli/commands',
     'integration/cli/launch',
+    'integration/cli/server-subcommands',
     'integration/connect/registry-converter-settings',
     'integration/connect/rest',
     'integration/console/calls',

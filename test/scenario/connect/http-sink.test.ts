@@ -5,6 +5,7 @@ import { httpSink } from '../../../src/connect/connectors/http/index.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { HttpServer } from '../../../src/http/http-server.ts';
+import { setVariable } from '../../support/variables.ts';
 
 type Request = { method: string; path: string; body: string; auth: string | undefined; atMs: number };
 type Reply = { status: number; headers?: Record<string, string>; body?: string };
@@ -84,7 +85,8 @@ describe('the HTTP sink', () => {
     });
   });
 
-  it('reads a Retry-After date without a time zone as GMT', async () => {
+  it('reads a Retry-After date without a time zone as GMT', async (t) => {
+    setVariable(t, 'TZ', 'Asia/Shanghai');
     const time = new Date(new Simulation({ seed: 1 }).host('api').env.clock.nowMs() + 8000);
     const asctime = time.toUTCString().replace(/(\w+), (\d+) (\w+) (\d+) (\S+) GMT/, '$1 $3 $2 $5 $4');
     const respond = (_: Request, count: number) =>

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { checkGroups } from '../../../src/cli/doctor/groups.ts';
 import { describeGroups } from '../../../src/cli/subcommands/describe-group.ts';
 import { listGroups } from '../../../src/cli/subcommands/group.ts';
-import { Output } from '../../../src/cli/subcommands/output.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { subcommandContext } from '../../support/subcommand-context.ts';
 
 const SETTINGS = { 'offsets.topic.num.partitions': '2', 'offsets.topic.replication.factor': '1' };
 const SERVER = 'broker-1:9092';
@@ -35,17 +36,9 @@ test('doctor warns of a committed offset beyond the end of the log, but not of o
 test('group list warns only while a partition of the offsets topic is offline', () =>
   withCluster(async (cluster, admin) => {
     const warnings = async () => {
-      const lines: string[] = [];
-      const out = { isTerminal: false, write: () => true };
-      const err = { isTerminal: false, write: (text: unknown) => lines.push(String(text)) > 0 };
-      const output = new Output({ json: false, out, err, environment: {} });
-      const { env } = cluster.sim.host('admin');
-      const { signal } = new AbortController();
-      assert.equal(
-        await listGroups({ env, output, flags: { bootstrapServer: SERVER }, args: [], signal }),
-        0,
-      );
-      return lines.join('');
+      const context = subcommandContext(cluster.sim.host('admin').env, { bootstrapServer: SERVER });
+      assert.equal(await listGroups(context), 0);
+      return context.stderr.join('');
     };
     assert.equal(await warnings(), '');
     await admin.alterConsumerGroupOffsets('readers', at(0));
@@ -67,12 +60,19 @@ test('group describe names a member as idle if only other members have partition
     second.subscribe(['orders']);
     unassigned.subscribe(/missing/);
     await Promise.all([first, second, unassigned].map((consumer) => consumer.poll({ timeoutMs: 15_000 })));
-    const lines: string[] = [];
-    const out = { isTerminal: false, write: () => true };
-    const err = { isTerminal: false, write: (text: unknown) => lines.push(String(text)) > 0 };
-    const output = new Output({ json: false, out, err, environment: {} });
-    const { signal } = new AbortController();
-    const args = ['readers', 'others'];
-    assert.equal(await describeGroups({ env, output, flags: { bootstrapServer: SERVER }, args, signal }), 0);
-    assert.match(lines.join(''), /^warning: member second-\S+ \(\S+\) of group readers is idle: .*\n$/);
+    const context = subcommandContext(env, { bootstrapServer: SERVER }, ['readers', 'others']);
+    assert.equal(await describeGroups(context), 0);
+    assert.match(context.stdout.join('\n'), /^readers +Stable.*\nothers +Stable/s);
+    assert.match(
+      context.stderr.join('\n'),
+      /^warning: member second-\S+ \(\S+\) of group readers is idle: .*$/,
+    );
   }));
+
+test('group describe reports a failed lookup as an error of that group', async () => {
+  const sim = new Simulation({ seed: 1 });
+  const flags = { bootstrapServer: 'app:9092', timeout: 100 };
+  const context = subcommandContext(sim.host('app').env, flags, ['readers'], { json: true });
+  assert.equal(await sim.run(() => describeGroups(context)), 1);
+  assert.match(context.stdout.join(), /^\{"groups":\[\],"errors":\[\{"name":"readers"/);
+});

@@ -15,6 +15,7 @@ import {
 } from '../../support/connect/conversion-plugins.ts';
 import { outboxCase, RECORDINGS } from '../../support/connect/debezium-cases.ts';
 import { goldenText } from '../../support/golden.ts';
+import { setVariable } from '../../support/variables.ts';
 
 /** The counterpart of tools/golden/ConnectConversions.java. */
 async function run(one: ConversionCase): Promise<unknown> {
@@ -196,6 +197,14 @@ describe('converters, transforms and predicates', () => {
       '['.repeat(5000) + ']'.repeat(5000),
     ])
       assert.equal(await expanded(payload), payload);
+  });
+
+  it('read a timestamptz of an outbox event without an offset as UTC, and refuse a text column', async (t) => {
+    setVariable(t, 'TZ', 'Asia/Shanghai');
+    const route = (column: string) =>
+      run(outboxCase({ 'table.field.event.timestamp': column }, { [column]: '2023-11-14T22:13:20' }));
+    assert.equal(((await route('zoned')) as string[]).at(-1), 'partition=null timestamp=1700000000000');
+    await assert.rejects(route('type'), /a timestamp or a timestamptz/);
   });
 
   it('route outbox events with a timestamptz column and old option names, and drop truncate events', async () => {

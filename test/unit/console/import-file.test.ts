@@ -180,3 +180,11 @@ test('the reader names the fields of the first record that no export has', () =>
     assert.deepEqual(reader.unknownFields, fields, file);
   }
 });
+
+test('the reader returns CSV rows only after the last chunk', () => {
+  const reader = new ExportReader();
+  const read = (text: string, isLast: boolean) =>
+    Array.from(reader.read(Buffer.from(text), isLast), ({ value }) => value?.text);
+  assert.deepEqual(read('key,value\nann,app', false), []);
+  assert.deepEqual(read('les\n', true), ['apples']);
+});

@@ -64,6 +64,7 @@ describe('a streams task', () => {
         task.process(9);
       };
       assert.throws(process, { code: 'INVALID_TIMESTAMP', message: new RegExp(remedy) });
+      assert.equal(task.input('a').size, 1, 'the failed record stays queued, so that it is not committed');
     });
 
   it("reads and writes Java's offset metadata, and ignores other metadata", () => {
