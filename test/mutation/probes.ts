@@ -4,7 +4,8 @@
 export const reached: Set<string> = new Set();
 
 export function condition<T>(id: string, constant: boolean, value: T): T {
-  if (Boolean(value) !== constant) reached.add(id);
+  // The value of `a && b` may be used, so a truthy one differs from `true` too.
+  if (value !== constant) reached.add(id);
   return value;
 }
 
