@@ -301,3 +301,60 @@ it('notifies all watches and listeners, and keeps reading, although one of them 
     assert.deepEqual([heard, uncaught.length], [['closed'], 2]);
   });
 });
+
+describe('the ZooKeeper session of a command', () => {
+  function open({ sim }: Cluster) {
+    const lines: string[] = [];
+    const env = { ...sim.host('client').env, waitLog: { warn: (text: string) => void lines.push(text) } };
+    const client = ZooKeeperClient.open(env, { connectString: 'zk:2181', sessionTimeoutMs: 60_000 });
+    return { lines, client };
+  }
+
+  it('reports a frozen server, and its recovery even if the command ends at once', async () => {
+    const cluster = new Cluster(1, { tickTimeMs: 3000 });
+    await cluster.sim.run(async () => {
+      await cluster.startServer();
+      const { lines, client } = open(cluster);
+      await cluster.sim.advance(13_000);
+      assert.equal(lines.length, 0);
+      const resume = cluster.serverHost.suspend();
+      const children = client.getChildren('/');
+      await cluster.sim.advance(13_000);
+      assert.match(lines.shift() ?? '', /no response from zk:2181/);
+      resume();
+      await children;
+      await client.close();
+      assert.deepEqual(lines, ['ZooKeeper at zk:2181 is available again']);
+    });
+  });
+
+  it('reports no recovery if a late request ends with a lost connection', async () => {
+    const cluster = new Cluster(1, { tickTimeMs: 3000 });
+    await cluster.sim.run(async () => {
+      await cluster.startServer();
+      const { lines, client } = open(cluster);
+      await client.connected();
+      cluster.serverHost.suspend();
+      await assert.rejects(client.getChildren('/'));
+      await cluster.sim.advance(2000);
+      assert.equal(lines.length, 1);
+      await client.close();
+    });
+  });
+
+  it('names the last failure while another connection attempt gets no response', async (t) => {
+    const cluster = new Cluster(1);
+    await cluster.sim.run(async () => {
+      const { mock } = t.mock.method(
+        cluster.sim.host('client').env.net,
+        'connect',
+        () => new Promise(() => undefined),
+      );
+      mock.mockImplementationOnce(() => Promise.reject(new Error('no route')));
+      const { lines, client } = open(cluster);
+      await cluster.sim.advance(13_000);
+      assert.match(lines.join(), /is unavailable \(waited 12 s\): .*no route/);
+      await client.close();
+    });
+  });
+});

@@ -15,7 +15,7 @@ import { Metadata, Produce } from '../pairs.ts';
 /** Omitted fields, at any depth, get the defaults of the schema. */
 export type Sparse<T> = T extends Buffer ? T : { readonly [K in keyof T]?: Sparse<T[K]> };
 
-interface Api<Q extends Message = Message, R extends Message = Message> {
+export interface Api<Q extends Message = Message, R extends Message = Message> {
   readonly request: Q;
   readonly response: R;
 }
@@ -168,15 +168,17 @@ export class ManualBrokers {
     return { brokers, topics };
   }
 
+  protected readonly highest = (
+    request: Message,
+    { min, max }: NonNullable<RequestOptions['versions']> = request.versions,
+  ): number => {
+    const version = Math.min(max, this.maxVersions.get(request) ?? max);
+    if (version < min) throw new KafkaError('UNSUPPORTED', `${request.name} is not served`);
+    return version;
+  };
+
   protected attach(cluster: Cluster): Cluster {
-    const highest = (
-      request: Message,
-      { min, max }: NonNullable<RequestOptions['versions']> = request.versions,
-    ): number => {
-      const version = Math.min(max, this.maxVersions.get(request) ?? max);
-      if (version < min) throw new KafkaError('UNSUPPORTED', `${request.name} is not served`);
-      return version;
-    };
+    const { highest } = this;
     return Object.assign(cluster, {
       finalizedFeature: () => this.transactionVersion,
       ask: async (target: Target, api: Api, body: unknown, options: RequestOptions = {}) => {
@@ -198,7 +200,7 @@ export class ManualBrokers {
     });
   }
 
-  private async receive(
+  protected async receive(
     target: Target,
     { request, response }: Api,
     version: number,

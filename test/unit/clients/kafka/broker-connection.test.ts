@@ -21,6 +21,7 @@ import {
   ApiVersionsRequest,
   ApiVersionsResponse,
 } from '../../../../src/wire/kafka/messages/18-api-versions.ts';
+import { Fetch, SyncGroup } from '../../../support/kafka/pairs.ts';
 
 const Heartbeat = { request: HeartbeatRequest, response: HeartbeatResponse };
 const VERSION = 4;
@@ -341,3 +342,30 @@ test('a name that no topic can have is refused as brokers refuse others', async 
     await assert.rejects(asked, { code: 'INVALID_TOPIC_EXCEPTION' });
   });
 });
+
+for (const [name, firstTimeoutMs, closedAfterMs] of [
+  ['Fetch', 9000, 9000],
+  ['SyncGroup', 9000, 5000],
+  ['Fetch', 2000, 5000],
+] as const) {
+  test(`a request behind a ${name} with a timeout of ${firstTimeoutMs} ms times out after ${closedAfterMs} ms`, async () => {
+    const pair = new Pair((request) => {
+      if (request.key === FetchRequest.key)
+        answer(request, Fetch.response.at(VERSION).encode({ responses: [] }));
+    });
+    await pair.sim.run(async () => {
+      await pair.listen();
+      const connection = await pair.connect();
+      const startMs = pair.sim.nowMs;
+      const options = { timeoutMs: firstTimeoutMs };
+      await Promise.allSettled([
+        name === 'Fetch'
+          ? connection.request(Fetch, VERSION, { maxWaitMs: 500, minBytes: 1, topics: [] }, options)
+          : connection.request(SyncGroup, VERSION, { ...BEAT, assignments: [] }, options),
+        connection.request(Heartbeat, VERSION, BEAT),
+      ]);
+      assert.deepEqual(pair.closed, ['timed-out']);
+      assert.equal(Math.round((pair.sim.nowMs - startMs) / 1000) * 1000, closedAfterMs);
+    });
+  });
+}

@@ -30,3 +30,8 @@ it("the facade's options can come from a class with private fields and getters o
     ['billing', 45_000, undefined, ['billing'], true],
   );
 });
+
+it("the methods of Object see the facade's converted options", () => {
+  const options = withNumbers({ sessionTimeout: '45000' }, {} as Logger);
+  assert.equal(options.valueOf(), options);
+});

@@ -4,9 +4,13 @@ import { inspect } from 'node:util';
 import { parseAdminConfig } from '../../../../../src/clients/kafka/config/admin-config.ts';
 import { parseConsumerConfig } from '../../../../../src/clients/kafka/config/consumer-config.ts';
 import { parseProducerConfig } from '../../../../../src/clients/kafka/config/producer-config.ts';
+import { securityConfigOf } from '../../../../../src/clients/kafka/config/security-properties.ts';
 import { securitySource } from '../../../../../src/clients/kafka/security/security-source.ts';
 import { Simulation } from '../../../../../src/env/sim/simulation.ts';
+import type { TlsSettings } from '../../../../../src/env/tls.ts';
+import { importStoreReaders } from '../../../../../src/security/tls/store-settings.ts';
 import { ALICE, PLAIN_LOGIN } from '../../../../support/security/client-bed.ts';
+import { Pki } from '../../../../support/security/pki.ts';
 
 const SERVERS = { 'bootstrap.servers': 'broker:9092' };
 const JAAS = `${PLAIN_LOGIN} username="alice" password="hush";`;
@@ -112,6 +116,57 @@ describe('the security of a client', () => {
         /hush/,
       );
       assert.deepEqual([config.values.sslKeyPassword, config.given.get('sasl.password')], ['hush', 'hush']);
+    }
+  });
+});
+
+describe("a client's TLS files", () => {
+  const KEYS = {
+    'security.protocol': 'SSL',
+    'ssl.ca.location': 'probe',
+    'ssl.certificate.location': '/cert.pem',
+    'ssl.key.location': '/key.pem',
+  };
+  const JVM = { 'javax.net.ssl.trustStore': '/ca.pem', 'javax.net.ssl.trustStoreType': 'PEM' };
+
+  it('may be empty or expired at the start, but a reload accepts only valid ones', async () => {
+    await importStoreReaders();
+    for (const start of ['empty', 'expired']) {
+      const sim = new Simulation({ seed: 1 });
+      const { env } = sim.host('client');
+      const pki = new Pki(env);
+      const warnings: string[] = [];
+      const loaded: [number | undefined, boolean][] = [];
+      const context = ({ trusted, identity }: TlsSettings) => {
+        loaded.push([trusted?.length, identity !== undefined]);
+        return { connect() {} };
+      };
+      const write = async ({ key, chain }: { key: string; chain: readonly string[] }) => {
+        await sim.advance(10);
+        pki.write('/key.pem', key);
+        pki.write('/cert.pem', chain.join(''));
+      };
+      await sim.run(async () => {
+        const [empty, expired] = [{ key: '', chain: [] }, pki.expired()];
+        pki.writeTrustStore('/ca.pem');
+        await write(start === 'empty' ? empty : expired);
+        const config = securityConfigOf(new Map(Object.entries(KEYS)), new Map(Object.entries(JVM)));
+        const waitLog = { warn: (text: string) => void warnings.push(text) };
+        const tls = await config?.tls?.({ ...env, waitLog, tls: { context } as never });
+        for (const identity of [pki.client(), empty, expired]) {
+          await write(identity);
+          await tls?.context.connect({} as never, { host: 'broker', verifies: 'host', timeoutMs: 1000 });
+        }
+      });
+      assert.deepEqual(loaded, [
+        [1, start === 'expired'],
+        [1, true],
+      ]);
+      assert.match(
+        warnings[0] ?? '',
+        /\(\/cert.pem, \/key.pem, \/ca.pem\): .*ssl.certificate.location is empty/,
+      );
+      assert.match(warnings[1] ?? '', /expired/);
     }
   });
 });

@@ -50,6 +50,25 @@ describe('the state of transactions', () => {
     }
   });
 
+  for (const [isFencedByGroup, canBumpEpoch, phase] of [
+    [true, true, 'abortable'],
+    [true, false, 'fatal'],
+    [false, true, 'fatal'],
+  ] as const) {
+    it(`is ${phase} after an expired id with ${JSON.stringify({ isFencedByGroup, canBumpEpoch })}`, () => {
+      const state = Object.assign(open(), { isFencedByGroup, canBumpEpoch });
+      const errorCode = ErrorCode.INVALID_PRODUCER_ID_MAPPING;
+      for (const text of [state.explain(errorCode), state.explainFatal(errorCode)])
+        assert.match(text ?? '', phase === 'fatal' ? /create a new one$/ : /another producer has it$/);
+      assert.deepEqual(
+        [state.explain(lost.errorCode), state.explainFatal(lost.errorCode)],
+        [undefined, undefined],
+      );
+      state.batchFailed(new BrokerError(errorCode, 't-0'));
+      assert.equal(state.phase, phase);
+    });
+  }
+
   it('rejects invalid transitions, and keeps its state', () => {
     const fresh = new TransactionState('id', LIMITS);
     assert.throws(() => fresh.to('open', 'begin'), withCode('INVALID_STATE'));

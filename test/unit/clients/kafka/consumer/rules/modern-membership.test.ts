@@ -67,6 +67,15 @@ async function stable(options?: BedOptions) {
 }
 
 describe('a KIP-848 membership', () => {
+  it('waits for its group from a retriable error until a heartbeat succeeds', async () => {
+    const bed = new MemberBed();
+    await bed.heartbeat.respond({ errorCode: ErrorCode.NOT_COORDINATOR });
+    assert.equal(bed.cluster.waits.errorOf('Group g')?.code, 'NOT_COORDINATOR');
+    await bed.advance(100);
+    await bed.accept(1);
+    assert.ok(bed.cluster.waits.isEmpty);
+  });
+
   for (const [clientRack, rackId] of [
     ['', null],
     ['r', 'r'],

@@ -29,6 +29,7 @@ class ReaderBed extends ConsumerBed {
     isLeaving: false,
     isWaiting: false,
     isStreamed: false,
+    hasRead: false,
     member: { needsTurn: false, polled() {} },
     turn: () => {
       this.calls.push('turn');
@@ -100,6 +101,12 @@ describe('the reader', () => {
       assert.equal(bed.group.isWaiting, false);
     });
   }
+
+  it('tells the group that the consumer has read, even without records', async () => {
+    const bed = new ReaderBed();
+    await bed.read();
+    assert.equal(bed.group.hasRead, true);
+  });
 
   it('starts the offset lookups that wait for a read, even if it has records', async () => {
     const bed = new ReaderBed();

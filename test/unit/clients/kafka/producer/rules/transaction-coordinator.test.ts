@@ -320,3 +320,29 @@ describe('the metadata refresh after a coordinator times out', () => {
     assert.equal(closed.state, 'resolved');
   });
 });
+
+describe('a producer that its group fences', () => {
+  async function commitWith(errorCode: number) {
+    const bed = await begun();
+    bed.state.isFencedByGroup = true;
+    await bed.write();
+    const committed = await bed.commit();
+    await bed.next(EndTxn).respond({ errorCode });
+    return { bed, committed };
+  }
+
+  it('fails a commit with an expired transactional id, and renews the id with the abort', async () => {
+    const errorCode = ErrorCode.INVALID_PRODUCER_ID_MAPPING;
+    const { bed, committed } = await commitWith(errorCode);
+    assert.deepEqual([committed.error !== undefined, bed.state.phase], [true, 'abortable']);
+    const aborted = await bed.abort();
+    await bed.next(EndTxn).respond({ errorCode });
+    await bed.grantEpoch();
+    assert.deepEqual([aborted.state, bed.state.phase], ['resolved', 'ready']);
+  });
+
+  it('does not renew its id after a newer producer has fenced it', async () => {
+    const { bed, committed } = await commitWith(ErrorCode.PRODUCER_FENCED);
+    assert.deepEqual([committed.state, bed.state.phase], ['PRODUCER_FENCED', 'fatal']);
+  });
+});
