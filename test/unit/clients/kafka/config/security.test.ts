@@ -169,4 +169,16 @@ describe("a client's TLS files", () => {
       assert.match(warnings[1] ?? '', /expired/);
     }
   });
+
+  it('are not needed for an inline CA', async () => {
+    await importStoreReaders();
+    const sim = new Simulation({ seed: 1 });
+    const { env } = sim.host('client');
+    const keys = { 'security.protocol': 'SSL', 'ssl.ca.pem': new Pki(env).trusted.join('') };
+    const config = securityConfigOf(new Map(Object.entries(keys)), new Map());
+    const counts: unknown[] = [];
+    const context = ({ trusted }: TlsSettings) => counts.push(trusted?.length);
+    await sim.run(() => config?.tls?.({ ...env, tls: { context } as never }));
+    assert.deepEqual(counts, [1]);
+  });
 });
