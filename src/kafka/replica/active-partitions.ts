@@ -13,10 +13,31 @@ export interface IdleWatch {
 /** Calls `onChange` once, when the partition may have something to report. Undefined if it may have already. */
 export type WatchPartition = (onChange: () => void) => IdleWatch | undefined;
 
+/** The values outside the partitions on which a read depends. Revisions keep no old metadata or ACLs in memory. */
+export interface FetchConditions {
+  readonly metadataRevision: number;
+  /** Undefined without an authorizer. */
+  readonly aclRevision: number | undefined;
+  readonly principal: string;
+  readonly clientHost: string;
+  readonly apiVersion: number;
+  readonly replicaId: number;
+  readonly replicaEpoch: number;
+  readonly rackId: string;
+}
+
 /**
  * Divides the partitions of a fetch session into active and idle ones, so that a fetch costs only what its
- * active partitions cost. A partition is idle while its fetcher has all its records, and becomes active when
- * it changes or the fetcher moves.
+ * active partitions cost. A partition is idle while its fetcher has all its records. It becomes active:
+ *
+ * - At once, which also wakes a waiting fetch, when its records, high watermark, log start offset, settings, log
+ *   directory, ISR or role change (`idle-watch.ts`).
+ * - With a request that names it, has `minBytes` above 1, or closes the session (`fetch-session.ts`).
+ * - With the first request after each {@link CONFIRM_INTERVAL_MS}, if:
+ *   - one of the {@link FetchConditions} has changed;
+ *   - its consumer should now read from another replica;
+ *   - the leader has recorded a different fetch of its follower, such as a late one on an old connection;
+ *   - or it has been idle the longest.
  */
 export class ActivePartitions<T> {
   private readonly all: ReadonlyMap<string, T>;
@@ -24,7 +45,7 @@ export class ActivePartitions<T> {
   private readonly active = new Set<T>();
   private readonly idle = new Map<T, IdleWatch>();
   private confirmedAtMs = Number.NEGATIVE_INFINITY;
-  private conditions: readonly unknown[] = [];
+  private conditions: FetchConditions | undefined;
   private hasWoken = false;
   private onWake: (() => void) | undefined;
 
@@ -38,14 +59,11 @@ export class ActivePartitions<T> {
     return this.idle.size > 0;
   }
 
-  /**
-   * Called for each request. `conditions` are the values outside the partitions on which a read depends. If one has
-   * changed, all partitions become active.
-   */
-  confirmIdle(nowMs: number, conditions: readonly unknown[]): void {
+  /** Called for each request. Once in each interval, reports the idle partitions as fetched, or activates them. */
+  confirmIdle(nowMs: number, conditions: FetchConditions): void {
     if (nowMs < this.confirmedAtMs + CONFIRM_INTERVAL_MS) return;
     this.confirmedAtMs = nowMs;
-    if (conditions.some((value, index) => value !== this.conditions[index])) this.activateAll();
+    if (haveChanged(conditions, this.conditions)) this.activateAll();
     this.conditions = conditions;
     // A fetch whose active partitions are all unauthorized would not wait.
     const [oldest] = this.idle.keys();
@@ -108,4 +126,10 @@ export class ActivePartitions<T> {
     this.onWake = undefined;
     onWake?.();
   }
+}
+
+function haveChanged(conditions: FetchConditions, before: FetchConditions | undefined): boolean {
+  let name: keyof FetchConditions;
+  for (name in conditions) if (conditions[name] !== before?.[name]) return true;
+  return false;
 }

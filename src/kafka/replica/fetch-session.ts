@@ -2,7 +2,7 @@ import type { Clock } from '../../env/clock.ts';
 import type { Random } from '../../env/random.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
-import { ActivePartitions, type WatchPartition } from './active-partitions.ts';
+import { ActivePartitions, type FetchConditions, type WatchPartition } from './active-partitions.ts';
 
 /** Session id of a fetch without a session. */
 export const NO_SESSION = 0;
@@ -72,8 +72,7 @@ export interface SessionRequest {
   readonly forgotten: readonly PartitionName[];
   /** The fetch ends at the first record, so it can leave idle partitions out until one of them changes. */
   readonly skipsIdle?: boolean;
-  /** See {@link ActivePartitions.confirmIdle}. */
-  readonly conditions?: readonly unknown[];
+  readonly conditions: FetchConditions;
 }
 
 /** The session id and the partitions to include in the response, or an error for the whole fetch. */
@@ -187,7 +186,7 @@ export class FetchSessions {
     this.sessions.set(session.id, session);
     session.epoch = nextEpoch(session.epoch);
     if (request.skipsIdle !== true) session.active.activateAll();
-    session.active.confirmIdle(nowMs, request.conditions ?? []);
+    session.active.confirmIdle(nowMs, request.conditions);
     return this.contextOf(session, request);
   }
 

@@ -8,6 +8,7 @@ import {
   type SessionPartitionResponse,
 } from '../../../../src/kafka/replica/fetch-session.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { fake } from '../../../support/kafka/rule-tables.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
@@ -59,6 +60,7 @@ class Sessions {
       sessionEpoch,
       byTopicId: false,
       privileged,
+      conditions: fake({}),
       partitions,
       forgotten: [],
     });

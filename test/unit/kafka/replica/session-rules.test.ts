@@ -48,6 +48,7 @@ function sessionCache(slots = 2) {
         byTopicId: false,
         privileged: false,
         skipsIdle: true,
+        conditions: fake({ aclRevision: 1 }),
         partitions: [],
         forgotten: [],
         ...options,
@@ -181,7 +182,7 @@ describe('the idle partitions of a session', () => {
       ['are confirmed every 250 ms, and one is read', { afterMs: 250 }, [[0], { confirmed: [1, 2, 3] }, 4]],
       [
         'are read when the conditions of the fetch change',
-        { afterMs: 250, conditions: ['other ACLs'] },
+        { afterMs: 250, conditions: fake<SessionRequest['conditions']>({ aclRevision: 2 }) },
         [[0, 1, 2, 3], undefined, 4],
       ],
       ['are always read in a session of three', { count: 3 }, [[0, 1, 2], undefined, 0]],
@@ -229,7 +230,7 @@ describe('the idle partitions of a session', () => {
     finish(begin({ partitions: [wanted(1, 0), wanted(2, 0)] }), { bytes: 1 });
     assert.deepEqual(numbers(begin()), [2, 1]);
     time.advance(250);
-    assert.deepEqual(numbers(begin({ conditions: ['other ACLs'] })), [0, 2, 3, 1]);
+    assert.deepEqual(numbers(begin({ conditions: fake({ aclRevision: 2 }) })), [0, 2, 3, 1]);
   });
 
   it('are not watched after the session is closed', () => {
