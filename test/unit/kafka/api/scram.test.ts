@@ -12,6 +12,7 @@ import {
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { callHandler } from '../../../support/kafka/call-handler.ts';
 import { AlterUserScramCredentials } from '../../../support/kafka/pairs.ts';
+import { fake } from '../../../support/kafka/rule-tables.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 
 const salt = Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64');
@@ -89,4 +90,20 @@ test('only the controller alters credentials', async () => {
       ['bob', ErrorCode.NOT_CONTROLLER],
     ],
   );
+});
+
+test('a changed credential causes a warning only if its user also has a PLAIN password', async () => {
+  const warned: string[] = [];
+  const scram = new ScramAdmin({
+    configs: fake({ get: async () => new Map(), setOrRemove: async () => undefined }),
+    alterations: new ConfigAlterations(),
+    hasPlainUser: (user) => user === 'alice',
+    log: fake({ info() {}, warn: (_: string, { user }: { user: string }) => warned.push(user) }),
+  });
+  const credential = { mechanism: 1, iterations: 4096, salt, saltedPassword: salt };
+  await scram.alter(
+    [],
+    ['alice', 'bob'].map((name) => ({ name, ...credential })),
+  );
+  assert.deepEqual(warned, ['alice']);
 });

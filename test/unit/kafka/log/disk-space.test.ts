@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { DiskSpace } from '../../../../src/kafka/log/common/disk-space.ts';
+import { describe, it } from 'node:test';
+import { DiskFullError, DiskSpace, type SpaceState } from '../../../../src/kafka/log/common/disk-space.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { logBed } from '../../../support/kafka/log-bed.ts';
 import { logEnv } from '../../../support/kafka/log-env.ts';
+import { itEach } from '../../../support/kafka/rule-tables.ts';
 
 const MIB = 2 ** 20;
 const TIB = 2 ** 40;
@@ -111,4 +114,84 @@ it('producers wait for a measurement, and are not refused on an estimate', async
   assert.notEqual(space.dueMeasurement(), undefined);
   await space.dueMeasurement();
   assert.equal(space.dueMeasurement(), undefined);
+});
+
+describe('the measurements of a volume of 1,000 MiB with a reserve of 10 MiB', () => {
+  itEach(
+    async (reports: number[]) => {
+      const { space, report } = volumeOf(1000 * MIB, 10 * MIB);
+      await report(...reports);
+      return [space.state, space.isLow, space.freeBytes / MIB, space.reserveBytes / MIB];
+    },
+    [
+      ['may show an empty volume', [1000], ['unconfirmed', false, 1000, 10]],
+      ['may show no free byte', [500, 0], ['full', true, 0, 10]],
+      ['are ignored below 0', [500, -1], ['unconfirmed', false, Infinity, 0]],
+      ['are ignored above its size', [500, 1001], ['unconfirmed', false, Infinity, 0]],
+      ['are not confirmed by differing from an ignored one', [-1, 500], ['unconfirmed', false, 500, 10]],
+      ['stay confirmed when the first value returns', [500, 400, 500], ['enough', false, 500, 10]],
+    ],
+  );
+});
+
+it('a volume without a size has no reserve', async () => {
+  const { space, report } = volumeOf(0, MIB);
+  await report(0);
+  assert.deepEqual([space.freeBytes, space.reserveBytes, space.isPlaceholder(0)], [Infinity, 0, false]);
+});
+
+it('free space that stays constant after as much was written is ignored', async () => {
+  const { space, report } = volumeOf(TIB);
+  await report(1);
+  space.wrote(MIB);
+  await report(1);
+  assert.equal(space.freeBytes, Infinity);
+});
+
+describe('a log on a full disk', () => {
+  it("stores a coordinator's records in the space that a producer may not use", async () => {
+    const { manager } = await logBed();
+    const log = manager.getOrCreate(
+      { topic: '__consumer_offsets', partition: 0 },
+      { isNew: true, topicId: undefined },
+    );
+    log.space.hasRoom = (kind) => kind === 'internal';
+    assert.throws(() => log.appendAsLeader(testBatch(), 0), DiskFullError);
+    log.appendAsLeader(testBatch(), 0, 'coordinator');
+    assert.equal(log.logEndOffset, 1);
+  });
+
+  itEach(
+    async ({
+      state = 'full',
+      compact = true,
+      epochs = [0],
+      ageMs = 2000,
+      logStart = 0,
+    }: {
+      state?: SpaceState;
+      compact?: boolean;
+      epochs?: number[];
+      ageMs?: number;
+      logStart?: number;
+    }) => {
+      const { log, env } = await logBed([], { compact, segmentMs: 1000 });
+      for (const epoch of epochs) log.appendAsLeader(testBatch({ timestamp: env.clock.nowMs() }), epoch);
+      log.updateHighWatermark(log.logEndOffset);
+      log.maybeIncrementLogStartOffset(logStart, 'test');
+      env.time.advance(ageMs);
+      log.space.state = state;
+      const { active } = log.cleanable.segments;
+      log.applyRetention();
+      return log.cleanable.segments.active !== active;
+    },
+    [
+      ['rolls for the cleaner after segment.ms', {}, true],
+      ['does not roll earlier', { ageMs: 500 }, false],
+      ['does not roll unless it is compacted', { compact: false }, false],
+      ['does not roll once producers can write again', { state: 'low' }, false],
+      ['does not roll an empty segment', { epochs: [] }, false],
+      ['rolls when all its records are trimmed', { compact: false, logStart: 1 }, true],
+    ],
+  );
 });

@@ -19,4 +19,34 @@ describe("a response from a log's tail in memory", () => {
     });
     assert.deepEqual(held, [1, 4]);
   });
+
+  it('takes no memory for a consumer whose connection prefers the file', async () => {
+    const { log } = await logBed([0], {}, { hotTailBytes: 1e6 });
+    log.updateHighWatermark(1);
+    const room = { prefersFile: () => true, take: () => assert.fail(), keep() {}, clear() {} };
+    const read = log.read({
+      startOffset: 0,
+      maxBytes: 1e6,
+      isolation: 'high-watermark',
+      minOneMessage: true,
+      room,
+    });
+    assert.deepEqual([read.chunks, read.bytes], [[], BATCH_BYTES]);
+  });
+
+  it('takes no memory once its connection has closed', async () => {
+    const { log } = await logBed([0], {}, { hotTailBytes: 1e6 });
+    log.updateHighWatermark(1);
+    const pool = new ResponseMemoryPool(1e6);
+    const room = new ResponseReservation(pool, false);
+    room.close();
+    const read = log.read({
+      startOffset: 0,
+      maxBytes: 1e6,
+      isolation: 'high-watermark',
+      minOneMessage: true,
+      room,
+    });
+    assert.deepEqual([read.chunks, pool.usedBytes], [[], 0]);
+  });
 });

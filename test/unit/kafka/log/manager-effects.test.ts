@@ -10,7 +10,7 @@ import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { ioError, type LogBed, logBed, putFile, recordingEnv } from '../../../support/kafka/log-bed.ts';
 import { DEFAULT_CLEANER_CONFIG, DEFAULT_LOG_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { loadedManager } from '../../../support/kafka/log-env.ts';
-import { A, B } from '../../../support/kafka/replica-bed.ts';
+import { A, B, Outcome } from '../../../support/kafka/replica-bed.ts';
 import { itEach } from '../../../support/kafka/rule-tables.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 
@@ -263,4 +263,55 @@ describe('the log cleaner', () => {
     await env.pass();
     assert.ok(env.logged.info.includes('the cleaning of /data/t-0 was aborted'));
   });
+});
+
+it('without file descriptors, the broker epoch is retried until the shutdown, and a periodic checkpoint is not', async () => {
+  const { env, manager } = await logBed([0]);
+  await env.pass();
+  const timersBefore = env.time.timersSet;
+  env.disks.isOutOfDescriptors = true;
+  manager.checkpointRecoveryPoints();
+  await env.pass();
+  assert.deepEqual([env.logged.error.length, env.time.timersSet], [1, timersBefore]);
+  const written = new Outcome(manager.writeBrokerEpoch(1));
+  await env.pass();
+  assert.equal(written.value, 'waiting');
+  env.disks.isOutOfDescriptors = false;
+  await inTurns(env.time, manager.shutdown());
+  assert.notEqual(written.value, 'waiting');
+});
+
+describe('the warning at startup', () => {
+  const segment = (offset: number) => `/data/t-0/${String(offset).padStart(20, '0')}.log`;
+  const cases: [string, (disk: LogBed['env']['disk']) => void, RegExp][] = [
+    [
+      'says how to free a stray log',
+      (disk) => disk.makeDirectory('/data/s-0.1-stray'),
+      /stray\. To free its space/,
+    ],
+    [
+      "says to keep KRaft's metadata log",
+      (disk) => disk.makeDirectory('/data/__cluster_metadata-0.1-stray'),
+      /stray\. Keep it/,
+    ],
+    [
+      'says that a missing older segment is not fetched again',
+      (disk) => disk.remove(segment(1)),
+      /not fetched again/,
+    ],
+    [
+      'says that a missing last segment is fetched again',
+      (disk) => disk.remove(segment(2)),
+      /fetches those records again/,
+    ],
+  ];
+  for (const [rule, change, expected] of cases) {
+    it(rule, async () => {
+      const { env, manager } = await logBed([0, 0, 0], { segmentBytes: testBatch().length });
+      await inTurns(env.time, manager.shutdown());
+      change(env.disk);
+      await loadedManager(env);
+      assert.match(env.logged.warn.join(), expected);
+    });
+  }
 });

@@ -367,6 +367,16 @@ describe('a move to another log directory', () => {
     ],
   );
 
+  it('does not read a chunk again until the full target has room for it', async ({ mock }) => {
+    const { logs, log, finish } = await moving();
+    const hasRoom = mock.method(logs.space.of('/b'), 'hasRoom', () => false).mock;
+    await finish();
+    const reads = mock.method(log, 'isHot').mock;
+    assert.deepEqual([(await finish()).logDir, reads.callCount()], ['/a', 0]);
+    hasRoom.restore();
+    assert.equal((await finish()).logDir, '/b');
+  });
+
   it('starts again right after it was canceled', async () => {
     const bed = await moving();
     const canceled = bed.replicas.moves.cancel(A);

@@ -74,3 +74,19 @@ it("a new leader forgets a follower's offsets and broker epoch, and a reelected 
     [5, 1, 7],
   ]);
 });
+
+describe('a repeated fetch from the log end', () => {
+  itEach(
+    (fetch: [offset: number, logStartOffset: number, brokerEpoch: number]) => {
+      const follower = new FollowerState();
+      fetches(10, 5, 5)(follower);
+      return [follower.repeatAtLogEnd(...fetch, 900), follower.isCaughtUp(6, 1000, 100)];
+    },
+    [
+      ['keeps an idle follower caught up when the next record arrives', [5, 1, 7], [true, true]],
+      ['does not count with another offset', [4, 1, 7], [false, false]],
+      ['does not count with another log start offset', [5, 2, 7], [false, false]],
+      ['does not count in another broker epoch', [5, 1, 8], [false, false]],
+    ],
+  );
+});

@@ -4,7 +4,8 @@ import { storageError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { LeaderAndIsrPartition } from '../../../../src/kafka/metadata/controller-commands.ts';
 import { zeroUuid } from '../../../../src/kafka/metadata/model.ts';
 import { ActivePartitions } from '../../../../src/kafka/replica/active-partitions.ts';
-import { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
+import { ReplicaFetcher } from '../../../../src/kafka/replica/fetcher/replica-fetcher.ts';
+import { ReplicaManager, type ReplicaManagerOptions } from '../../../../src/kafka/replica/replica-manager.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { ioError, logBed } from '../../../support/kafka/log-bed.ts';
@@ -12,6 +13,7 @@ import {
   A,
   append,
   B,
+  CONSUMER,
   errorsOf,
   fetch,
   followerAt,
@@ -20,7 +22,7 @@ import {
   TOPIC_ID,
 } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions, SILENT_LEADER } from '../../../support/kafka/replicas.ts';
-import { itEach } from '../../../support/kafka/rule-tables.ts';
+import { fake, itEach } from '../../../support/kafka/rule-tables.ts';
 import { inTurns } from '../../../support/virtual-time.ts';
 
 const HEADER = { controllerId: 9, controllerEpoch: 1, brokerEpoch: 1 };
@@ -28,13 +30,13 @@ const FOLLOWER = { replicaId: 2, isolation: 'log-end' } as const;
 const { NONE, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR } = ErrorCode;
 
 /** Broker 1 with the log of t-0 in /a, which it shares with broker 2. */
-async function broker() {
+async function broker(options: Partial<ReplicaManagerOptions> = {}) {
   const bed = await logBed([], {}, { logDirs: ['/a', '/b'] });
   const { env, manager } = bed;
   await env.pass();
   const timersBefore = env.time.timersSet;
   const counts = { connections: 0, asked: 0, throttledBytes: 0 };
-  const defaults = replicaManagerOptions(ME, manager, { askController: () => counts.asked++ });
+  const defaults = replicaManagerOptions(ME, manager, { askController: () => counts.asked++, ...options });
   const connect = () => {
     counts.connections += 1;
     return { ...SILENT_LEADER, close: () => counts.connections-- };
@@ -294,6 +296,12 @@ describe('an idle partition of a fetch session', () => {
     assert.deepEqual(woken, ['first']);
   });
 
+  it('stays active if it has changed since it was read', () => {
+    const { partitions } = idle();
+    partitions.suspend('d', () => undefined);
+    assert.deepEqual(partitions.select(), ['d']);
+  });
+
   it('is neither watched nor read once it is removed', () => {
     const { partitions, watches } = idle();
     partitions.remove('a');
@@ -312,4 +320,73 @@ it('a follower in controlled shutdown fetches only while it is in the ISR', asyn
   assert.equal(counts.connections, 1);
   await assign({ leader: 2, leaderEpoch: 7, isr: [2] });
   assert.equal(counts.connections, 0);
+});
+
+describe('the sessions of consumers and followers read an idle partition again', () => {
+  itEach(
+    async (change: Action) => {
+      const bed = await broker({
+        isrChanges: { submit: (_, done) => done({ state: state({ partitionEpoch: 1 }) }) },
+      });
+      const { replicas, env } = bed;
+      await bed.assign();
+      await env.pass();
+      const woken: number[] = [];
+      for (const params of [CONSUMER, { ...CONSUMER, ...FOLLOWER }]) {
+        replicas.watchIdle(
+          {
+            params,
+            request: fake({ topicPartition: A, fetchOffset: 0, currentLeaderEpoch: 5 }),
+            logStartOffset: 0,
+          },
+          () => woken.push(params.replicaId),
+        );
+      }
+      await change(bed);
+      await env.pass();
+      return woken.toSorted();
+    },
+    [
+      ['not while nothing changes', () => undefined, []],
+      ['when its settings change', ({ log }) => log.updateConfig(log.config), [-1, 2]],
+      ['when it is trimmed', ({ log }) => log.maybeIncrementLogStartOffset(0, 'test'), [-1, 2]],
+      ['when it moves to another log directory', ({ replicas }) => replicas.moves.move(A, '/b'), [-1, 2]],
+      ['when its ISR shrinks', ({ env }) => env.pass(15_000), [-1, 2]],
+    ],
+  );
+});
+
+it("a change of a follower's log activates the partition in its fetcher", async ({ mock }) => {
+  const { assign, log } = await broker();
+  await assign({ leader: 2 });
+  const activate = mock.method(ReplicaFetcher.prototype, 'activate').mock;
+  log.updateConfig(log.config);
+  assert.deepEqual(
+    activate.calls.map((call) => call.arguments),
+    [['t-0']],
+  );
+});
+
+describe('a leader with a full disk', () => {
+  itEach(
+    async ({ mayHandOver = true, isCoordinator = false, hasFailed = false }: Record<string, boolean>) => {
+      const { assign, replicas, log, env } = await broker({ mayHandOver: () => mayHandOver });
+      await assign();
+      log.space.hasRoom = () => false;
+      if (hasFailed)
+        log.appendAsLeader = () => {
+          throw storageError('damaged');
+        };
+      if (isCoordinator) return [replicas.appendHere(A, testBatch()).error];
+      const appended = append(replicas, 1);
+      await env.pass();
+      return errorsOf(appended);
+    },
+    [
+      ['makes producers look for the next leader', {}, [NOT_LEADER_OR_FOLLOWER]],
+      ['returns a storage error if no replica can take over', { mayHandOver: false }, [KAFKA_STORAGE_ERROR]],
+      ['returns a storage error to a coordinator', { isCoordinator: true }, [KAFKA_STORAGE_ERROR]],
+      ['does not hide another storage error', { hasFailed: true }, [KAFKA_STORAGE_ERROR]],
+    ],
+  );
 });

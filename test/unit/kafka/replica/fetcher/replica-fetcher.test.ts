@@ -427,6 +427,38 @@ describe('a fetcher whose log has the epochs 1, 1, 3, 3', () => {
     );
   });
 
+  it('asks for 0 bytes once per backoff while its disk is full, and for records when it has room', async () => {
+    const bed = await following();
+    const maxBytes = () => bed.sent.flatMap(partitionsOf).map(({ partitionMaxBytes }) => partitionMaxBytes);
+    bed.log.space.hasRoom = () => false;
+    await bed.env.pass(300);
+    await bed.respond({ records: replicatedBatch(4, 5) });
+    assert.deepEqual([await bed.next(), maxBytes()], ['fetch 4, epoch 3 after 700 ms', [0]]);
+    await bed.respond();
+    assert.deepEqual([await bed.next(), maxBytes()], ['fetch 4, epoch 3 after 1000 ms', [0]]);
+    await bed.respond({}, { sessionId: 7 });
+    await bed.respond({}, { sessionId: 7 });
+    await bed.next();
+    bed.log.space.hasRoom = () => true;
+    await bed.respond({}, { sessionId: 7, responses: [] });
+    assert.deepEqual(maxBytes(), [1024 * 1024]);
+  });
+
+  it('pauses a lagging partition above its quota even if the last response has left it out', async () => {
+    const bed = await following();
+    await bed.respond({ highWatermark: 9 }, { sessionId: 7 });
+    Object.assign(bed.throttle, { applies: true, isExceeded: true });
+    await bed.respond({}, { sessionId: 7, responses: [] });
+    assert.deepEqual(bed.sent[0]?.body.forgottenTopicsData?.[0]?.partitions, [0]);
+  });
+
+  it('ignores the activation of a partition that it does not follow', async () => {
+    const bed = await following();
+    bed.fetcher.activate('other-0');
+    await bed.respond();
+    assert.equal(await bed.next(), 'fetch 4, epoch 3');
+  });
+
   it('reports a change of an idle partition in the next fetch after it is activated', async () => {
     const bed = await following();
     const nextLogStarts = async () => {
