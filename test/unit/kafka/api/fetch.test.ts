@@ -24,8 +24,8 @@ interface Fetcher {
 const TOPICS = ['a', 'b', 'c', 'd'];
 const EMPTY = { ...failedFetch(ErrorCode.NONE), highWatermark: 0 };
 
-/** A session with one idle partition in each topic. */
-async function idleSession() {
+/** A session with one idle partition in each topic, except that `changedTopic` cannot be watched. */
+async function idleSession(changedTopic?: string) {
   const env = logEnv();
   const metadata = new MetadataCache();
   metadata.apply({
@@ -53,6 +53,7 @@ async function idleSession() {
         return requests.map(() => EMPTY);
       },
       watchIdle({ request }, onChange) {
+        if (request.topicPartition.topic === changedTopic) return undefined;
         watches.set(request.topicPartition.topic, onChange);
         return { cancel() {}, confirm: () => true };
       },
@@ -109,6 +110,12 @@ describe('a fetch of idle partitions', () => {
       ['reads all for another rack', { rackId: 'other' }, TOPICS],
     ],
   );
+
+  it('also reads a partition that changed before it could be watched', async () => {
+    const { fetch, last } = await idleSession('d');
+    await fetch();
+    assert.deepEqual(last.topics, ['d', 'a']);
+  });
 
   it('reports the revoked ACL of one topic among many after 250 ms', async () => {
     const { fetch, authorizer, denied } = await idleSession();

@@ -195,3 +195,10 @@ describe('a log on a full disk', () => {
     ],
   );
 });
+
+it('a refused follower stays refused just above the reserve, where producers are not', async () => {
+  const { space, report } = volumeOf(TIB);
+  await report(100, 64.1);
+  space.refuse('copy', 60 * MIB, { topic: 'traces', partition: 0 });
+  assert.deepEqual(await report(64.1), ['copy']);
+});

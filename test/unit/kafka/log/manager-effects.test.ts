@@ -4,6 +4,7 @@ import { DescriptorRetry } from '../../../../src/kafka/log/common/descriptor-ret
 import { offsetFileName } from '../../../../src/kafka/log/common/file-names.ts';
 import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
 import { storageError } from '../../../../src/kafka/log/common/log-error.ts';
+import { LogDirectory } from '../../../../src/kafka/log/log-directory.ts';
 import { OffsetCheckpoint } from '../../../../src/kafka/log/offset-checkpoint.ts';
 import { appendKeyed, compactedConfig } from '../../../support/kafka/compaction.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
@@ -223,6 +224,21 @@ describe('the log cleaner', () => {
     for (let count = 0; count < 2; count++) manager.resumeCleaning(A);
     await env.pass(backoffMs);
     assert.equal(log.cleanable.cleanedOffset, 2);
+  });
+
+  it('waits for its checkpoint while no file descriptor is free, but does not delay a shutdown', async ({
+    mock,
+  }) => {
+    const bed = await dirty();
+    mock.method(LogDirectory.prototype, 'writeCleanedOffsets', () => Promise.reject(ioError('EMFILE')));
+    await bed.env.pass(backoffMs);
+    addSegment(bed);
+    addSegment(bed);
+    await bed.env.pass(backoffMs);
+    assert.equal(bed.log.cleanable.cleanedOffset, 2);
+    const stopped = new Outcome(bed.manager.shutdown());
+    await bed.env.pass();
+    assert.notEqual(stopped.value, 'waiting');
   });
 
   it('checkpoints and reports each cleaning of a log', async () => {
