@@ -377,6 +377,15 @@ describe('a move to another log directory', () => {
     assert.equal((await finish()).logDir, '/b');
   });
 
+  it('reads a chunk again after a read has found no free file descriptor', async ({ mock }) => {
+    const { log, finish } = await moving();
+    mock.method(log, 'isHot', () => false, { times: 1 });
+    mock.method(log, 'readAsync', () => Promise.reject(storageError('no descriptor', ioError('EMFILE'))), {
+      times: 1,
+    });
+    assert.deepEqual([(await finish()).logDir, (await finish()).logDir], ['/a', '/b']);
+  });
+
   it('starts again right after it was canceled', async () => {
     const bed = await moving();
     const canceled = bed.replicas.moves.cancel(A);

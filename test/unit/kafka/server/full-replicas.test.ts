@@ -14,6 +14,7 @@ it('a full leader resigns only without a pending ISR change, and does not lead a
   const log = { topicPartition, space, highWatermark: 0, logEndOffset: 0 };
   const leadership: { committedEpoch?: number } = {};
   let hasResigned = false;
+  let timesAsked = 0;
   await sim.run(async () => {
     const replicas = new FullReplicas({
       env: sim.host('broker').env,
@@ -30,7 +31,7 @@ it('a full leader resigns only without a pending ISR change, and does not lead a
         hasResigned = true;
       },
       setting() {},
-      askController() {},
+      askController: () => timesAsked++,
     } as never);
     const leadAlone = (partitionEpoch: number) =>
       replicas.withheld({ ...topicPartition, leader: 1, isr: [1], partitionEpoch } as never);
@@ -38,7 +39,7 @@ it('a full leader resigns only without a pending ISR change, and does not lead a
     assert.equal(hasResigned, false);
     leadership.committedEpoch = 5;
     await sim.advance(1000);
-    assert.equal(hasResigned, true);
+    assert.deepEqual([hasResigned, timesAsked], [true, 1]);
     assert.deepEqual([leadAlone(4), leadAlone(6)], [ErrorCode.STALE_CONTROLLER_EPOCH, undefined]);
     replicas.close();
   });
