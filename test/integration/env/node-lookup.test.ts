@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
+import { Socket } from 'node:net';
 import { it } from 'node:test';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/index.ts';
+import type { ConnectOptions } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { lookupOptions } from '../../../src/env/node/node-lookup.ts';
 import { NodeNet } from '../../../src/env/node/node-net.ts';
+import { unfakedTime } from '../../../src/env/node/unfaked-time.ts';
+import { VirtualTime } from '../../support/virtual-time.ts';
 
 type Done = (error: Error | null, addresses?: dns.LookupAddress[]) => void;
 
@@ -51,4 +55,78 @@ it('a connection starts at a random address only on request, and keeps the order
   };
   assert.deepEqual(await ordersOf(false), new Set(['::1,::2,127.0.0.1']));
   assert.deepEqual(await ordersOf(true), new Set(['::1,::2,127.0.0.1', '::2,::1,127.0.0.1']));
+});
+
+/** The arguments with which a connection's lookup function calls back. */
+function lookUp(options: Omit<ConnectOptions, 'port'>, all = false): Promise<unknown[]> {
+  const { lookup } = lookupOptions({ port: 1, ...options });
+  return new Promise((resolve) => lookup?.(options.host, { all }, (...results) => resolve(results)));
+}
+
+it('a connection uses the previous address of a host only after its lookupWaitMs', async (t) => {
+  const time = new VirtualTime();
+  t.mock.method(unfakedTime.timers, 'after', time.after.bind(time));
+  const pending: Done[] = [];
+  t.mock.method(dns, 'lookup', (_name: string, _options: object, done: Done) => pending.push(done));
+  const addressIfFoundAfter = async (delayMs: number, address: string) => {
+    const found = lookUp({ host: 'moved.invalid', lookupWaitMs: 2000 });
+    time.advance(delayMs);
+    pending.pop()?.(null, [{ address, family: 4 }]);
+    return (await found)[1];
+  };
+  assert.equal(await addressIfFoundAfter(0, '127.0.0.1'), '127.0.0.1');
+  assert.equal(await addressIfFoundAfter(1999, '127.0.0.2'), '127.0.0.2');
+  assert.equal(await addressIfFoundAfter(2000, '127.0.0.3'), '127.0.0.2');
+});
+
+it('a replacement for dns.lookup may return a single address', async (t) => {
+  t.mock.method(dns, 'lookup', (_name: string, _options: object, done: (...results: unknown[]) => void) =>
+    done(null, '::1', 6),
+  );
+  assert.deepEqual(await lookUp({ host: 'single.invalid' }), [null, '::1', 6]);
+  assert.deepEqual(await lookUp({ host: 'single.invalid' }, true), [null, [{ address: '::1', family: 6 }]]);
+});
+
+it('a connection fails with the error code of its lookup', async (t) => {
+  const error = Object.assign(new Error(), { code: 'ENOTFOUND' });
+  t.mock.method(dns, 'lookup', (_name: string, _options: object, done: Done) => done(error));
+  await assert.rejects(new NodeNet().connect({ host: 'missing.invalid', port: 1 }), { code: 'ENOTFOUND' });
+});
+
+it('a lookup asks only for the configured address families, except on Windows', async (t) => {
+  const { platform } = process;
+  t.after(() => Object.defineProperty(process, 'platform', { value: platform }));
+  const hints: unknown[] = [];
+  t.mock.method(dns, 'lookup', (_name: string, options: dns.LookupOptions, done: Done) => {
+    hints.push(options.hints);
+    done(null, []);
+  });
+  for (const value of ['linux', 'win32']) {
+    Object.defineProperty(process, 'platform', { value });
+    await lookUp({ host: 'hints.invalid' });
+  }
+  assert.deepEqual(hints, [dns.ADDRCONFIG, 0]);
+});
+
+it("a connection to localhost keeps Node's defaults only if it has a local address", () => {
+  assert.equal(lookupOptions({ host: 'LocalHost', port: 1 }).autoSelectFamily, true);
+  assert.deepEqual(lookupOptions({ host: 'localhost', port: 1, localHost: '::1' }), {});
+});
+
+it('a failed connection blames DNS only for a timeout during the lookup', async (t) => {
+  const { mock } = t.mock.method(Socket.prototype, 'connect', function (this: Socket) {
+    return this;
+  });
+  for (const [host, hasLookupEnded, code, message] of [
+    ['broker.invalid', false, 'ETIMEDOUT', /during the DNS lookup/],
+    ['broker.invalid', true, 'ETIMEDOUT', /^ETIMEDOUT: cannot connect/],
+    ['broker.invalid', false, 'EMFILE', /^EMFILE: cannot connect/],
+    ['127.0.0.1', false, 'ETIMEDOUT', /^ETIMEDOUT: cannot connect/],
+  ] as const) {
+    const connecting = new NodeNet().connect({ host, port: 1 });
+    const socket = mock.calls.at(-1)?.this as Socket;
+    if (hasLookupEnded) socket.emit('lookup');
+    socket.emit('error', Object.assign(new Error(), { code }));
+    await assert.rejects(connecting, { code, message });
+  }
 });

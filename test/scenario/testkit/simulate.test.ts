@@ -152,6 +152,10 @@ describe('simulate', () => {
     });
   }
 
+  it('lets a run last longer than settleWithin once the program has returned', async () => {
+    await assert.doesNotReject(alone(() => {}, { duration: '3 s', settleWithin: '2 s' }));
+  });
+
   it('does not let what a former run has seen make up for losses', async () => {
     const seen: string[] = [];
     const rules = () => ({ 'all come': nothingLost(['order'], seen) });

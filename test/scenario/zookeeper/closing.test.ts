@@ -3,6 +3,8 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Disk } from '../../../src/env/disk.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
+import { StoreStorage } from '../../../src/zookeeper/server/core/store-storage.ts';
+import { PeerDatabase } from '../../../src/zookeeper/server/quorum/peer-database.ts';
 import { seedRange, sweepEvery } from '../../support/seeds.ts';
 import { ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
 import { create, ZkSimulation } from '../../support/zookeeper/zk-simulation.ts';
@@ -37,7 +39,7 @@ describe('A ZooKeeper server that has been closed', () => {
     });
   }
 
-  it('has let go of its ports, also where its disk had failed', async () => {
+  it('releases its ports and takes no snapshot if its disk had failed', async (t) => {
     const zk = new ZkEnsemble();
     await zk.sim.run(async () => {
       await zk.startAll();
@@ -49,9 +51,37 @@ describe('A ZooKeeper server that has been closed', () => {
       client.connect({ timeOut: 10_000 }).catch(() => 'it is closed');
       await server.failure;
       faults.broken = false;
+      const snapshot = t.mock.method(StoreStorage.prototype, 'snapshotAtShutdown');
       await server.close();
+      assert.equal(snapshot.mock.callCount(), 0);
       await zk.start(leader);
       await zk.serving();
+    });
+  });
+});
+
+describe("a ZooKeeper server's snapshot at shutdown", () => {
+  it('ends before the storage is closed', async (t) => {
+    const zk = new ZkSimulation(1);
+    await zk.run(async (server) => {
+      const close = t.mock.method(StoreStorage.prototype, 'close');
+      t.mock.method(StoreStorage.prototype, 'snapshotAtShutdown', () => zk.sim.advance(2000));
+      const closing = server.close();
+      await zk.sim.advance(1000);
+      assert.equal(close.mock.callCount(), 0);
+      await closing;
+      assert.equal(close.mock.callCount(), 1);
+    });
+  });
+
+  it('is skipped if the tree does not match the disk', async (t) => {
+    const zk = new ZkEnsemble();
+    await zk.sim.run(async () => {
+      await zk.start(1);
+      const snapshot = t.mock.method(StoreStorage.prototype, 'snapshotAtShutdown');
+      t.mock.getter(PeerDatabase.prototype, 'isBroken', () => true);
+      await zk.server(1).close();
+      assert.equal(snapshot.mock.callCount(), 0);
     });
   });
 });

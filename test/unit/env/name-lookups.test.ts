@@ -55,3 +55,17 @@ rule('only the addresses of the last 1,000 names are kept', async (server, find)
   await assert.rejects(find(), { code: 'EAI_AGAIN' });
   assert.equal(await server.names.find('other-0'), 'old');
 });
+
+rule('the first lookup of a name is awaited, however slow it is', async (server) => {
+  Object.assign(server, { result: 'new', delayMs: 5000 });
+  assert.equal(await server.names.find('other'), 'new');
+});
+
+rule('a repeated lookup makes a name the last to be dropped', async (server, find) => {
+  await server.names.find('second');
+  await find();
+  await Promise.all(Array.from({ length: 999 }, (_, index) => server.names.find(`other-${index}`)));
+  server.result = 'EAI_AGAIN';
+  assert.equal(await find(), 'old');
+  await assert.rejects(server.names.find('second'), { code: 'EAI_AGAIN' });
+});

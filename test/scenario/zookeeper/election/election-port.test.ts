@@ -80,6 +80,27 @@ describe('an election port', () => {
     }
   });
 
+  it('closes only the connections that have been open and silent since the election began', async () => {
+    await withPorts(1, async (sim, host) => {
+      const connectAs = async (id: number) => {
+        const peer = await connect(sim);
+        peer.connection.write([hello(id)]);
+        await sim.advance(100);
+        return peer;
+      };
+      const silent = await connectAs(2);
+      const voting = await connectAs(3);
+      await connectAs(4);
+      host.port.electionStarted();
+      voting.connection.write([validFrame]);
+      const reconnected = await connectAs(4);
+      host.port.closeSilentLinks();
+      assert.deepEqual(host.port.connected, [3, 4]);
+      await sim.advance(100);
+      assert.deepEqual([silent.isClosed, voting.isClosed, reconnected.isClosed], [true, false, false]);
+    });
+  });
+
   it('warns of two servers with one id on one host, at a limited rate', async () => {
     await withPorts(1, async (sim) => {
       const warningsAfter = async (ports: number[]) => {

@@ -36,6 +36,15 @@ describe('a member without a quorum', () => {
     });
   });
 
+  it('does not warn after a quick election with read-only mode enabled', async () => {
+    const zk = new ZkEnsemble({ ensemble: { readOnlyMode: true } });
+    await zk.sim.run(async () => {
+      await zk.start(1, 2);
+      await zk.sim.advance(16_000);
+      assert.deepEqual(warnings(zk), []);
+    });
+  });
+
   it('says that the others cannot reach its loopback address', async () => {
     const zk = new ZkEnsemble();
     zk.line = (id) => `${id === 1 ? '127.0.1.1' : `zk${id}`}:2888:3888`;
@@ -64,5 +73,10 @@ describe('a member without a quorum', () => {
       new Error('ENOTFOUND: cannot listen'),
     );
     assert.match(message, /hosts file.*electionPortBindRetry.*quorumListenOnAllIPs/);
+  });
+
+  it('advises checking myid if its election port is in use', () => {
+    const { message } = new ElectionPortError({ host: 'zk1', port: 3888 }, new Error('EADDRINUSE'));
+    assert.match(message, /Check that the number in myid is correct/);
   });
 });

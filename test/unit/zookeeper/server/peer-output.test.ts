@@ -18,6 +18,27 @@ describe('the packets for another server', () => {
     assert.deepEqual(flushed, ['peer']);
   });
 
+  it('of a leader wait for one scheduled flush while no client has output', () => {
+    const { core, flushed, peer } = server();
+    core.serve({ mode: 'leader' } as ServerRole);
+    const { timersSet } = core.time;
+    for (let round = 0; round < 2; round++) {
+      for (let event = 0; event < 3; event++) core.turn(() => core.hasPeerOutput(peer));
+      assert.equal(core.time.timersSet, timersSet + 1);
+      core.time.advance(0);
+      assert.deepEqual(flushed.splice(0), ['peer']);
+    }
+  });
+
+  it("do not delay a follower's response to a client", () => {
+    const { core, flushed, peer, client } = server();
+    core.serve({ mode: 'follower' } as ServerRole);
+    core.turn(() => core.hasPeerOutput(peer));
+    core.turn(() => core.hasOutput(client));
+    core.time.advance(0);
+    assert.deepEqual(flushed, ['client', 'peer']);
+  });
+
   it("are sent before a leader's response to a client", () => {
     const { core, flushed, peer, client } = server();
     core.serve({ mode: 'leader' } as ServerRole);
