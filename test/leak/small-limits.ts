@@ -10,6 +10,8 @@ const CHECK_INTERVAL_MS = '5000';
 export const BROKER_SETTINGS = {
   'zookeeper.session.timeout.ms': '40000',
   'offsets.commit.timeout.ms': '60000',
+  // Hundreds of clients connect at once.
+  'socket.listen.backlog.size': '1024',
   'auto.create.topics.enable': 'false',
   'auto.leader.rebalance.enable': 'false',
   'group.initial.rebalance.delay.ms': '0',
@@ -57,6 +59,8 @@ const LIMITS: readonly (readonly [string, string])[] = [
   ['PURGE_INTERVAL_MS = 6e4;', `PURGE_INTERVAL_MS = ${CHECK_INTERVAL_MS};`],
   // src/wire/kafka/topic-partition.ts
   ['MAX_KEYS = 65536;', 'MAX_KEYS = 64;'],
+  // src/zookeeper/tree/packed/children.ts
+  ['const INDEXES = 256;', 'const INDEXES = 4;'],
 ];
 
 /** Copies the commands of the built checkout `root` to `directory`, and lowers the limits in the copy. */
