@@ -49,6 +49,10 @@ const COMPATIBLE_CHANGES: RowsByReason = {
     [[3, 4], 'cli/zk-toolkits', 'refuse too few snapshots', 'keep at least 3 snapshots'],
     [[3], 'console/ways-in', "a mistake in the registry's options", 'each URL of a schema registry'],
   ],
+  'a message about a failed connection to ZooKeeper names its cause': [
+    [[3, 4, 5, 6, 7, 8], 'cli/no-server', 'streamkeeper start says so soon', 'is correct (ECONNREFUSED'],
+    [[3, 4, 5, 6, 7, 8], 'cli/no-server', 'start names the remedy when it times out', '300 ms (ECONNREFUSED'],
+  ],
   'release 4 added to an output that the test compares in full': [
     [[3], 'cli/new-groups', 'a share group is reset to the start', '(previously 3)'],
     // The test above fails before it deletes its group.
@@ -79,7 +83,7 @@ const COMPATIBLE_CHANGES: RowsByReason = {
     [[6], 'support/lesson-steps.ts', 'compiling line 80', "'introduction' is missing"],
   ],
   "a fixture reads a private member, which has no type in any release's declarations": [
-    [[6, 7], 'manual/producer-bed.ts', 'compiling line 105', "implicitly has an 'any' type"],
+    [[6, 7, 8], 'manual/producer-bed.ts', 'compiling line 105', "implicitly has an 'any' type"],
   ],
 };
 
