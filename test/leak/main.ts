@@ -157,7 +157,7 @@ async function main(): Promise<number> {
   };
   const copy = new Workspace('leak');
   let cluster: KafkaCluster | undefined;
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       const servers = cluster === undefined ? [] : [...cluster.brokers, ...cluster.ensemble.members];
       for (const { daemon } of servers) daemon?.child.kill('SIGKILL');

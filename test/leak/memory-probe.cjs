@@ -3,8 +3,7 @@ const { subscribe } = require('node:diagnostics_channel');
 const { getHeapCodeStatistics, setFlagsFromString } = require('node:v8');
 const { runInNewContext } = require('node:vm');
 
-// Code is neither optimized nor discarded, so that only data changes between samples.
-setFlagsFromString('--max-optimized-bytecode-size=0');
+// Discarded bytecode would take its constants with it, which could hide a leak.
 setFlagsFromString('--no-flush-bytecode');
 
 const plantsLeak = process.env.PLANT_LEAK === 'true';
