@@ -38,6 +38,7 @@ const ENTRIES = {
     'scenario/kafka/cluster-admin',
     'scenario/kafka/cluster-operations',
     'scenario/kafka/cluster-protocols',
+    'scenario/kafka/incomplete-replicas',
     'scenario/kafka/restored-metadata',
     'scenario/kafka/secured-listeners',
     'scenario/kafka/shutdown',

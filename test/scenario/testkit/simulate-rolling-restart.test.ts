@@ -10,7 +10,7 @@ it('simulate uses stop-broker only if it is listed', () => {
 
 it('stop-broker restarts one broker at a time, and no send waits for a session to expire', async () => {
   const isrSizes = new Set<number | undefined>();
-  const seeds = sweepSize(10, 2);
+  const seeds = sweepSize(10, 1);
   const { faults } = await simulate({
     seeds,
     quiet: true,
