@@ -18,7 +18,7 @@ export function changedLines(root: string, commit: string): Map<string, LineRang
   const format = ['--unified=0', '--inter-hunk-context=0', '--no-color', '--no-ext-diff', '--no-prefix'];
   const changed = new Map<string, LineRanges>();
   let file = '';
-  for (const line of git('diff', ...format, '--find-renames', '--end-of-options', commit)) {
+  for (const line of git('diff', ...format, '--find-renames', '--merge-base', '--end-of-options', commit)) {
     file = /^\+\+\+ (src\/[^\t]*)/.exec(line)?.[1] ?? file;
     const [, first, count = '1'] = /^@@ \S+ \+(\d+)(?:,(\d+))? @@/.exec(line) ?? [];
     if (first === undefined || count === '0') continue;

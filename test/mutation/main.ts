@@ -113,6 +113,8 @@ function withinBudget(tests: readonly Coverage[]): Coverage[] {
   });
 }
 
+const passingFiles = new Set<string>();
+
 /** Prints the result, and resolves to whether a test has failed. */
 async function isCaught(
   copy: BuildCopy,
@@ -123,9 +125,15 @@ async function isCaught(
   const reaching = rankTests(coverage, source, mutation);
   const tests = withinBudget(reaching);
   const expectedS = tests.reduce((sum, { cpuMs }) => sum + cpuMs, 0) / 1000;
+  const cpuLimitS = 15 + 3 * expectedS;
   copy.replace(source.file, applyMutation(source.text, mutation));
-  const failure = await firstFailure(copy, tests, 15 + 3 * expectedS);
+  const failure = await firstFailure(copy, tests, cpuLimitS);
   copy.restore();
+  // The coverage may be cached, so the test may have been broken since.
+  const unconfirmed = tests.filter(({ file }) => failure?.startsWith(`${file}:`) && !passingFiles.has(file));
+  const broken = await firstFailure(copy, unconfirmed, cpuLimitS);
+  if (broken !== undefined) throw new Error(`a test fails without a mutation: ${broken}`);
+  for (const { file } of unconfirmed) passingFiles.add(file);
   if (failure !== undefined) console.log(`caught    ${nameOf(mutation)}  (${failure})`);
   else
     console.log(

@@ -18,13 +18,15 @@ export interface PassedFile {
 
 /** For a test that waits forever without using the CPU. */
 const SILENCE_LIMIT_MS = 180_000;
+/** It starts servers outside its process group, which would outlive a killed test. */
+const LAUNCH_TEST = 'test/integration/cli/launch.test.ts';
 
 /** The files of `npm test`. */
 export function listTestFiles(): TestFile[] {
   const json = execFileSync(process.execPath, [repositoryPath('tools/test/main.mjs'), '--list'], {
     encoding: 'utf8',
   });
-  return JSON.parse(json) as TestFile[];
+  return (JSON.parse(json) as TestFile[]).filter(({ file }) => file !== LAUNCH_TEST);
 }
 
 async function runProcess(

@@ -12,6 +12,10 @@ test('mutate --since draws from edited lines and new files of src, not from rena
 }, (t) => {
   const workspace = new Workspace('changed-lines');
   t.after(() => workspace.remove());
+  // In a git hook, these would select the contributor's repository.
+  const inherited = Object.entries(process.env).filter(([name]) => name.startsWith('GIT_'));
+  for (const [name] of inherited) delete process.env[name];
+  t.after(() => Object.assign(process.env, Object.fromEntries(inherited)));
   const git = (...args: string[]) =>
     execFileSync('git', args, { cwd: workspace.path, encoding: 'utf8', stdio: 'pipe' });
   for (const folder of ['src/a', 'test']) mkdirSync(`${workspace.path}/${folder}`, { recursive: true });
@@ -20,13 +24,14 @@ test('mutate --since draws from edited lines and new files of src, not from rena
   workspace.file('src/moved.ts', 'moved\n');
   git('init');
   git('add', '.');
-  const tree = git('write-tree').trim();
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
+  git('update-ref', 'HEAD', git(...author, 'commit-tree', '-m', 'first', git('write-tree').trim()).trim());
   workspace.file('src/a/edited.ts', 'A\nb\nd\nx\ny\ne\n');
   workspace.file('src/new.tsx', 'new\n');
   workspace.file('test/other.ts', 'other\n');
   git('rm', '--force', 'src/deleted.ts');
   git('mv', 'src/moved.ts', 'src/renamed.ts');
-  assert.deepEqual(Object.fromEntries(changedLines(workspace.path, tree)), {
+  assert.deepEqual(Object.fromEntries(changedLines(workspace.path, 'HEAD')), {
     'src/a/edited.ts': [
       [1, 1],
       [4, 5],
