@@ -3,7 +3,9 @@ const { subscribe } = require('node:diagnostics_channel');
 const { getHeapCodeStatistics, setFlagsFromString } = require('node:v8');
 const { runInNewContext } = require('node:vm');
 
-// Discarded bytecode would take its constants with it, which could hide a leak.
+// Code is neither optimized nor discarded, so that only data changes between samples.
+// V8's code statistics omit megabytes of metadata of optimized code, which would look like a leak.
+setFlagsFromString('--max-optimized-bytecode-size=0');
 setFlagsFromString('--no-flush-bytecode');
 
 const plantsLeak = process.env.PLANT_LEAK === 'true';
