@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { inspect } from 'node:util';
-import { type StartOptions, start } from '../../../src/embedded/index.ts';
+import { createNodeEnv, type StartOptions, start } from '../../../src/embedded/index.ts';
 import { Daemon } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
 import { ConsoleCaller } from '../../support/console.ts';
+import { Pki } from '../../support/security/pki.ts';
 
 const FREE = { zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' } satisfies StartOptions;
 
@@ -95,3 +99,29 @@ it('the subcommand finds the brokers in ZooKeeper', () =>
     const [, url = ''] = await daemon.shows(/^Console +(\S+)\n/m, 60_000);
     assert.equal((await new ConsoleCaller(url).call('about', {})).bootstrapServers, open.bootstrapServers);
   }));
+
+it('the subcommand warns of a trust store that it cannot reload, and keeps the previous one', async (t) => {
+  const pki = new Pki(createNodeEnv());
+  const { key, chain } = pki.server();
+  const registry = createServer({ key, cert: chain.join('') }, ({ url }, response) =>
+    response.end(JSON.stringify(url === '/config' ? { compatibilityLevel: 'NONE' } : [])),
+  );
+  await once(registry.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => registry.close());
+  const trustStore = join(workspace.path, 'ca.pem');
+  writeFileSync(trustStore, pki.trusted.join(''));
+  const config = join(workspace.path, 'console.properties');
+  const properties = [
+    `schema.registry.url=https://127.0.0.1:${(registry.address() as AddressInfo).port}`,
+    'schema.registry.ssl.truststore.type=PEM',
+    `schema.registry.ssl.truststore.location=${trustStore}`,
+  ];
+  writeFileSync(config, properties.join('\n'));
+  const args = ['console', '--port', '0', '-z', open.zookeeperConnect, '--command-config', config];
+  await withCommand(args, async (daemon) => {
+    const [, url = ''] = await daemon.shows(/^Console +(\S+)\n/m, 60_000);
+    writeFileSync(trustStore, 'not a certificate');
+    assert.equal((await new ConsoleCaller(url).call('subjects', {})).total, 0);
+    await daemon.shows(/TLS to the schema registry keeps using the previously loaded stores/, 10_000);
+  });
+});

@@ -107,3 +107,13 @@ for (const setting of ['segment.ms', 'max.compaction.lag.ms']) {
       assert.ok(responses[0]?.partitions[0]?.records?.includes('written once'));
     }));
 }
+
+it('a full disk does not roll the empty segment of a compacted topic, even if its index has no room', () =>
+  new ClusterSimulation(1, { ...SETTINGS, 'log.cleaner.backoff.ms': '1000' }).run(1, async (cluster) => {
+    await cluster.createTopic(topic, [[1]], { 'cleanup.policy': 'compact', 'segment.index.bytes': '12' });
+    await leaveFree(cluster, 1, RESERVE_BYTES - 1000);
+    assert.equal(await produce(cluster), ErrorCode.KAFKA_STORAGE_ERROR);
+    await cluster.sim.advance(6000);
+    const rolls = cluster.sim.logLines.filter(({ text }) => text.includes('Replacing the empty segment'));
+    assert.deepEqual(rolls, []);
+  }));
