@@ -20,7 +20,7 @@ import { cleanUpOnSignal } from './interruption.ts';
 import { latency } from './latency/measure-latency.ts';
 import { metrics } from './metrics-cost.ts';
 import { Tool } from './program.ts';
-import { withRowsOfOtherTables } from './readme-rows.ts';
+import { withLatencyRows } from './readme-rows.ts';
 import { replayedRequests, requests } from './requests/measure-requests.ts';
 import { openResults } from './results.ts';
 import type { Section } from './section.ts';
@@ -131,12 +131,8 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
   put(page, `${caption}\n\n${text}`);
   const readmeFile = join(job.toolbox.root, 'README.md');
   if (readme !== undefined) put(readmeFile, `${caption}\n\n${readme}`);
-  const measurements = readFileSync(join(job.toolbox.root, pageOf(single)), 'utf8');
   const benchmarks = readFileSync(join(job.toolbox.root, pageOf(latency)), 'utf8');
-  writeFileSync(
-    readmeFile,
-    withRowsOfOtherTables(readFileSync(readmeFile, 'utf8'), benchmarks, measurements),
-  );
+  writeFileSync(readmeFile, withLatencyRows(readFileSync(readmeFile, 'utf8'), benchmarks));
 }
 
 /** Measures one section after the other, and resolves to the markers of those that failed. */

@@ -1,20 +1,27 @@
-const WORST_LABEL = 'Worst result: longest wait of another client, while one consumes at full speed';
-const WORST_ROW = /^\| light: consume 1 KB, longest stall \| ms \| (\S+) \| \S+ \| (\S+) \|/m;
 const RESTART_LABEL = 'Longest delay of a record, while one of three brokers restarts';
-/** The maxima of Apache and Streamkeeper. */
-const RESTART_ROW = /^\| a broker restarts \(Java\) \|(?:[^|]*\|){2} (\S+) \/ (\S+) \|/m;
+const WORST_LABEL = 'Worst result for p99 latency, with three brokers';
+/** A row of the latency table. Its times are pairs: Apache's, then Streamkeeper's. */
+const LATENCY_ROW = /^\| ([^|]+) \| \S+ \/ \S+ \| (\S+ \/ \S+) \| (\S+ \/ \S+) \| \S+ \/ \S+ \| ([\d.]+) /gm;
 
-function rowOf(label: string, pattern: RegExp, page: string): string {
-  const [, apache, ours] = pattern.exec(page) ?? [];
-  if (ours === undefined) throw new Error(`no measured row matches ${pattern}`);
+function rowOf(label: string, pair: string): string {
+  const [apache, ours] = pair.split(' / ');
   return `| ${label} | ${apache} ms | ${ours} ms |\n`;
 }
 
-/** Ends the README's table with the restart, once it is measured, and with the broker's worst ratio to Apache's. */
-export function withRowsOfOtherTables(readme: string, benchmarks: string, measurements: string): string {
-  const restart = benchmarks.includes('\n| during |') ? rowOf(RESTART_LABEL, RESTART_ROW, benchmarks) : '';
+/** Ends the README's table with two rows of the latency table: the restart, and the highest ratio to Apache's p99. */
+export function withLatencyRows(readme: string, benchmarks: string): string {
+  const rows = [...benchmarks.matchAll(LATENCY_ROW)].map(([, name, p99 = '', maximum = '', ratio]) => ({
+    name,
+    p99,
+    maximum,
+    ratio: Number(ratio),
+  }));
+  const restart = rows.find(({ name }) => name === 'a broker restarts (Java)');
+  if (restart === undefined)
+    throw new Error('the latency table has no restart row: run `npm run bench -- --only latency --write`');
+  const worst = rows.reduce((highest, row) => (row.ratio > highest.ratio ? row : highest));
   return readme.replace(
     new RegExp(`^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*<!-- end -->`, 'm'),
-    `${restart}${rowOf(WORST_LABEL, WORST_ROW, measurements)}<!-- end -->`,
+    `${rowOf(RESTART_LABEL, restart.maximum)}${rowOf(`${WORST_LABEL}: ${worst.name}`, worst.p99)}<!-- end -->`,
   );
 }
