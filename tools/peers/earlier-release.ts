@@ -11,6 +11,7 @@ const COMMITS = {
   6: '12f25f8e',
   7: 'd90167d2',
   8: '332bdb83',
+  9: '1f7ca0b8',
 } as const;
 
 export type Release = keyof typeof COMMITS;

@@ -39,6 +39,7 @@ const QUICK = [
   '7/docs/clients/zookeeper-recipes.md',
   '7/docs/reference/cli.md',
   '8/docs/clients/transactions.md',
+  '9/docs/clients/zookeeper-recipes.md',
 ];
 
 function quickSelection(examples: readonly Example[]): Example[] {
