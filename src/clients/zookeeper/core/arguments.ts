@@ -2,6 +2,7 @@ import { isUint8Array } from 'node:util/types';
 import { ByteWriter } from '../../../base/byte-writer.ts';
 import type { ACL } from '../../../wire/zookeeper/data.ts';
 import type { Auth } from './session.ts';
+import type { Watch } from './watches.ts';
 import { ZooKeeperError } from './zookeeper-error.ts';
 
 /** Accepted types for node data. Strings are stored as UTF-8. */
@@ -38,6 +39,16 @@ export function toAuth({ scheme, auth }: { scheme: string; auth: Uint8Array | st
 export function checkInt32(path: string, name: string, value: number): number {
   if (Number.isInteger(value) && value >= INT32.least && value <= INT32.most) return value;
   return refuse(path, `${name} is ${typeof value === 'number' ? value : shown(value)}: use a whole number`);
+}
+
+export function checkWatch(path: string, watch: Watch): void {
+  if (typeof watch !== 'function') refuse(path, `the watch is ${shown(watch)}: pass the function itself`);
+}
+
+/** Whether a read sets a watch. As in Java, `null` and `false` mean that it does not. */
+export function hasWatch(path: string, watch: Watch | undefined): boolean {
+  if (watch) checkWatch(path, watch);
+  return Boolean(watch);
 }
 
 /** Looks up a named value. An unknown name throws instead of falling back to a default. */

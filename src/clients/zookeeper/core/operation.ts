@@ -1,5 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { ZooKeeperError } from './zookeeper-error.ts';
 
 /** One operation: how to encode its request and decode its response. */
 export interface Operation<T> {
@@ -11,4 +12,18 @@ export interface Operation<T> {
   absent?: { value: T };
   /** Called when the response arrives, before any later event. `errorCode` is 0 on success. */
   onReply?: (errorCode: number) => void;
+}
+
+/** Resolves with the value or rejects with a ZooKeeperError. Other errors propagate. */
+export function settle<T>(
+  read: () => T,
+  resolve: (value: T) => void,
+  reject: (error: ZooKeeperError) => void,
+): void {
+  try {
+    resolve(read());
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error;
+    reject(error);
+  }
 }

@@ -8,7 +8,17 @@ import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
 import { readMultiResponse, writeMultiRequest } from '../../../wire/zookeeper/multi.ts';
 import { AddWatchMode, OpCode, WatcherType } from '../../../wire/zookeeper/op-codes.ts';
 import * as protocol from '../../../wire/zookeeper/protocol.ts';
-import { checkInt32, choose, type DataInput, encoded, toAcl, toAuth, toBytes } from './arguments.ts';
+import {
+  checkInt32,
+  checkWatch,
+  choose,
+  type DataInput,
+  encoded,
+  hasWatch,
+  toAcl,
+  toAuth,
+  toBytes,
+} from './arguments.ts';
 import { callIsolated } from './call-isolated.ts';
 import { CLIENT_OPTIONS, securityOf, type ZooKeeperClientOptions } from './client-options.ts';
 import { parseConnectString } from './connect-string.ts';
@@ -26,7 +36,7 @@ import {
   toMultiOp,
   toMultiReadOp,
 } from './multi-operations.ts';
-import type { Operation } from './operation.ts';
+import { type Operation, settle } from './operation.ts';
 import { Chroot, checkPath } from './path.ts';
 import { Session, type SessionEvent, type SessionState } from './session.ts';
 import { SessionCounts, type ZooKeeperClientMetrics } from './session-counts.ts';
@@ -242,14 +252,14 @@ export class ZooKeeperClient {
   /** Resolves to null if the node does not exist; `watch` then fires when it is created. */
   exists(path: string, watch?: Watch): Promise<Stat | null> {
     return this.call<Stat | null>(path, () => {
-      const request = { path: this.serverPath(path), watch: watch !== undefined };
+      const request = { path: this.serverPath(path), watch: hasWatch(path, watch) };
       return {
         type: OpCode.exists,
         write: (writer) => protocol.ExistsRequest.write(writer, request),
         read: (body) => protocol.ExistsResponse.read(body).stat,
         absent: { value: null },
         onReply: (errorCode) => {
-          if (watch === undefined) return;
+          if (!watch) return;
           if (errorCode === ErrorCode.OK) this.session.watches.add('data', request.path, watch);
           if (errorCode === ErrorCode.NONODE) this.session.watches.add('exist', request.path, watch);
         },
@@ -258,15 +268,7 @@ export class ZooKeeperClient {
   }
 
   getData(path: string, watch?: Watch): Promise<NodeData> {
-    return this.call(path, () => {
-      const request = { path: this.serverPath(path), watch: watch !== undefined };
-      return {
-        type: OpCode.getData,
-        write: (writer) => protocol.GetDataRequest.write(writer, request),
-        read: (body) => protocol.GetDataResponse.read(body),
-        onReply: this.watchOnSuccess('data', request.path, watch),
-      };
-    });
+    return this.call(path, () => this.dataRead(path, this.serverPath(path), watch));
   }
 
   setData(path: string, data: DataInput, version = -1): Promise<Stat> {
@@ -287,7 +289,7 @@ export class ZooKeeperClient {
   /** Names of the children, unordered. */
   getChildren(path: string, watch?: Watch): Promise<string[]> {
     return this.call(path, () => {
-      const request = { path: this.serverPath(path), watch: watch !== undefined };
+      const request = { path: this.serverPath(path), watch: hasWatch(path, watch) };
       return {
         type: OpCode.getChildren,
         write: (writer) => protocol.GetChildrenRequest.write(writer, request),
@@ -309,7 +311,7 @@ export class ZooKeeperClient {
   /** @internal Like {@link getChildren2}, for callers that decode the response themselves. */
   readChildren<T>(path: string, read: (body: ByteReader) => T, watch?: Watch): Promise<T> {
     return this.call(path, () => {
-      const request = { path: this.serverPath(path), watch: watch !== undefined };
+      const request = { path: this.serverPath(path), watch: hasWatch(path, watch) };
       return {
         type: OpCode.getChildren2,
         write: (writer) => protocol.GetChildren2Request.write(writer, request),
@@ -427,6 +429,7 @@ export class ZooKeeperClient {
   /** Sets a persistent watch, either on a node and its list of children or on its whole subtree. */
   addWatch(path: string, mode: keyof typeof AddWatchMode, watch: Watch): Promise<void> {
     return this.call(path, () => {
+      checkWatch(path, watch);
       const request = { path: this.serverPath(path), mode: choose(path, 'mode', AddWatchMode, mode) };
       return {
         type: OpCode.addWatch,
@@ -478,13 +481,7 @@ export class ZooKeeperClient {
 
   /** Reads the ensemble's configuration. The chroot does not apply. */
   getConfig(watch?: Watch): Promise<NodeData> {
-    const request = { path: CONFIG_PATH, watch: watch !== undefined };
-    return this.call(CONFIG_PATH, () => ({
-      type: OpCode.getData,
-      write: (writer) => protocol.GetDataRequest.write(writer, request),
-      read: (body) => protocol.GetDataResponse.read(body),
-      onReply: this.watchOnSuccess('data', CONFIG_PATH, watch),
-    }));
+    return this.call(CONFIG_PATH, () => this.dataRead(CONFIG_PATH, CONFIG_PATH, watch));
   }
 
   /** Changes the ensemble's members and resolves to the new configuration. `fromVersion` -1 matches any. */
@@ -516,14 +513,23 @@ export class ZooKeeperClient {
     return this.chroot.toServer(path);
   }
 
+  private dataRead(path: string, serverPath: string, watch: Watch | undefined): Operation<NodeData> {
+    const request = { path: serverPath, watch: hasWatch(path, watch) };
+    return {
+      type: OpCode.getData,
+      write: (writer) => protocol.GetDataRequest.write(writer, request),
+      read: (body) => protocol.GetDataResponse.read(body),
+      onReply: this.watchOnSuccess('data', serverPath, watch),
+    };
+  }
+
   private watchOnSuccess(
     kind: WatchKind,
     serverPath: string,
     watch: Watch | undefined,
   ): (errorCode: number) => void {
     return (errorCode) => {
-      if (watch !== undefined && errorCode === ErrorCode.OK)
-        this.session.watches.add(kind, serverPath, watch);
+      if (watch && errorCode === ErrorCode.OK) this.session.watches.add(kind, serverPath, watch);
     };
   }
 
@@ -579,18 +585,4 @@ export class ZooKeeperClient {
 function writerOf(op: ReturnType<typeof createOp>): (writer: ByteWriter) => void {
   if (op.type === OpCode.createTTL) return (writer) => protocol.CreateTTLRequest.write(writer, op.request);
   return (writer) => protocol.CreateRequest.write(writer, op.request);
-}
-
-/** Resolves with the value or rejects with a ZooKeeperError. Other errors propagate. */
-function settle<T>(
-  read: () => T,
-  resolve: (value: T) => void,
-  reject: (error: ZooKeeperError) => void,
-): void {
-  try {
-    resolve(read());
-  } catch (error) {
-    if (!(error instanceof ZooKeeperError)) throw error;
-    reject(error);
-  }
 }

@@ -70,6 +70,12 @@ describe('ZooKeeper client', () => {
         ['setACL', ['/text', [{ perms: 'r', id: { scheme: 'world', id: 'anyone' } }]]],
         ['addAuth', ['digest', 5]],
         ['addWatch', ['/text', 'deep', () => {}]],
+        ['addWatch', ['/text', 'persistent']],
+        ['exists', ['/text', { watch() {} }]],
+        ['getData', ['/text', true]],
+        ['getChildren', ['/text', {}]],
+        ['getChildren2', ['/text', {}]],
+        ['getConfig', [{}]],
         ['multi', [[{ op: 'setData', path: '/text', data: {} }]]],
         ['multi', [[{ op: 'put', path: '/text' }]]],
       ];
@@ -82,6 +88,9 @@ describe('ZooKeeper client', () => {
       }
       assert.deepEqual((await client.getData('/text')).data, Buffer.from([1, 2]));
       assert.deepEqual((await client.getChildren('/')).sort(), ['text', 'zookeeper']);
+      for (const method of ['exists', 'getData', 'getChildren'])
+        for (const noWatch of [null, false]) await untyped[method]?.call(client, '/text', noWatch);
+      await assert.rejects(client.removeWatches('/text', 'any'), { code: 'NOWATCHER' });
     }));
 
   it('creates nodes in every mode', () =>
