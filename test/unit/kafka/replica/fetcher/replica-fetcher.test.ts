@@ -293,6 +293,15 @@ describe('a fetcher whose log has the epochs 1, 1, 3, 3', () => {
     assert.equal(bed.env.logged.warn.length, 1);
   });
 
+  it('warns of missing ACLs, but not of a leader that is not ready', async () => {
+    const bed = await following();
+    bed.env.time.advance(BACKOFF_MS);
+    await bed.respond({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER });
+    await bed.next();
+    await bed.respond({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED });
+    assert.match(bed.env.logged.warn.join('\n'), /^Broker 2 denies .* Describe on all topics$/);
+  });
+
   it('warns again, and opens a new session, if a request fails after a success', async () => {
     const bed = await following();
     for (let attempt = 0; attempt < 2; attempt++) {
