@@ -109,6 +109,12 @@ export class ListenerAuthenticator {
     return this.replacementOf(tls, source, comparesFiles);
   }
 
+  /** Gives new connections other stores. Throws ConfigError for a new certificate that is outside its dates. */
+  renewTls(next: ListenerTls): void {
+    checkRenewal(this.tls ?? {}, next, this.env.clock.nowMs());
+    this.tls = next;
+  }
+
   /** Starts reloading the stores when their files change. */
   watchStores(): void {
     const { env, source } = this;
@@ -123,11 +129,10 @@ export class ListenerAuthenticator {
   }
 
   private async reloadStores(): Promise<boolean> {
-    const { env, tls } = this;
+    const { tls } = this;
     const next = tls && (await this.replacementOf(tls, tls.source, true));
     if (tls === undefined || next === undefined || this.tls !== tls) return false;
-    checkRenewal(tls, next, env.clock.nowMs());
-    this.tls = next;
+    this.renewTls(next);
     return true;
   }
 
@@ -137,12 +142,14 @@ export class ListenerAuthenticator {
     comparesFiles: boolean,
   ): Promise<ListenerTls | undefined> {
     const { env } = this;
+    const hasNewSettings = source.differencesFrom(tls.source).length > 0;
     const isChanged =
-      source.differencesFrom(tls.source).length > 0 ||
-      (comparesFiles && (await digestOfFiles(env, source)) !== tls.filesDigest);
+      hasNewSettings || (comparesFiles && (await digestOfFiles(env, source)) !== tls.filesDigest);
     if (!isChanged) return undefined;
     const next = await loadListenerTls(env, source, this.role, this.systemProperties);
     await checkStoreReplacement(env, tls, next);
+    // A renewed file that is not yet valid must not prevent changes of unrelated settings.
+    if (hasNewSettings) checkRenewal(tls, next, env.clock.nowMs());
     return next;
   }
 

@@ -234,7 +234,7 @@ export class SecuredListeners {
     const authenticator = this.authenticatorOf(endpoint);
     const next = await authenticator?.nextTls(config, comparesFiles);
     if (authenticator === undefined || next === undefined) return;
-    authenticator.tls = next;
+    authenticator.renewTls(next);
     this.deps.env.log.info('new connections get the new key and trust store', {
       listener: endpoint.listenerName,
     });

@@ -173,6 +173,22 @@ describe('a listener of SSL', () => {
     assert.equal(logged(cluster, /reloaded the TLS/).length, 1);
   });
 
+  story(
+    'takes no certificate before its start through a configuration change',
+    ['SSL', forClients],
+    async (cluster) => {
+      const userOf = await watched(cluster);
+      const validFromMs = cluster.client.clock.nowMs() + 200_000;
+      const early = cluster.pki.issue({ subject: 'CN=broker-1', hosts: ['broker-1'], validFromMs });
+      new Pki(cluster.host(1).env).writeKeyStore('/tls/early.pem', early);
+      const refusal = await alter(cluster, { [`${OWN}.ssl.keystore.location`]: '/tls/early.pem' });
+      assert.match(refusal ?? '', /not valid before/);
+      cluster.writeStores(1, early);
+      assert.equal(await alter(cluster, { 'leader.replication.throttled.rate': '1000' }), null);
+      assert.equal(await userOf(cluster.tls()), 'User:ANONYMOUS');
+    },
+  );
+
   story('replaces an inter-broker certificate that has expired', ['SSL'], async (cluster) => {
     const validFromMs = cluster.client.clock.nowMs() - 1000;
     const names = { subject: 'CN=broker-1', hosts: ['broker-1'] };

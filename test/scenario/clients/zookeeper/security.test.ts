@@ -157,6 +157,11 @@ describe('the properties of a client of ZooKeeper', () => {
     assert.match(zk.logged, /keeps using the previously loaded stores/);
     pki.writeKeyStore('/c.key.pem', pki.client('CN=new'));
     assert.deepEqual(await afterBreak(), ['sasl:ann', 'x509:CN=new']);
+    const validFromMs = zk.clientHost.env.clock.nowMs() + 30_000;
+    pki.writeKeyStore('/c.key.pem', pki.issue({ subject: 'CN=early', validFromMs }));
+    assert.deepEqual(await afterBreak(), ['sasl:ann', 'x509:CN=new']);
+    await sim.advance(30_000);
+    assert.deepEqual(await afterBreak(), ['sasl:ann', 'x509:CN=early']);
   });
 
   story('turn off the check of the host name, in either spelling', async (zk) => {
