@@ -40,8 +40,8 @@ export function connectForeignSocket(
 ): Promise<Connection> {
   return new Promise((resolve, reject) => {
     let isSettled = true;
-    // The callback may run before `open` returns.
-    const socket = open(() => queueMicrotask(connected)) as Socket;
+    // The callback may run before `open` returns. Jest and Sinon fake `queueMicrotask`.
+    const socket = open(() => void Promise.resolve().then(connected)) as Socket;
     if (typeof socket?.on !== 'function' || typeof socket.destroy !== 'function') {
       throw new TypeError(
         'the socket factory has returned no socket: return a net.Socket or a Duplex, not a promise',

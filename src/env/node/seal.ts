@@ -3,9 +3,9 @@ import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
-import timers from 'node:timers';
 import { format } from 'node:util';
 import type { Clock } from '../clock.ts';
+import { nodeTimers } from './node-timers.ts';
 
 export type NondeterminismSource = 'timer' | 'clock' | 'randomness' | 'I/O';
 
@@ -31,9 +31,6 @@ export interface SealDependencies {
   breach(reach: NondeterminismSource, what: string): Error;
   unhandled(error: unknown): void;
 }
-
-/** Captured at load time, because a test may fake it later. */
-const { setImmediate } = timers;
 
 type Change = readonly [owner: object, key: string, value: unknown];
 
@@ -71,16 +68,16 @@ export class Seal {
   /** Node runs all promise reactions, and reports unhandled rejections, between two immediates. */
   nextRound(resume: () => void): void {
     let open = (): void => {};
-    setImmediate(() => {
+    nodeTimers.soon(() => {
       open = this.close();
       resume();
     });
-    setImmediate(() => open());
+    nodeTimers.soon(() => open());
   }
 
   /** Resolves when the last round is over. */
   opened(): Promise<void> {
-    return new Promise((resolve) => setImmediate(resolve));
+    return new Promise((resolve) => nodeTimers.soon(resolve));
   }
 
   private close(): () => void {
