@@ -1,10 +1,10 @@
 // The tests that each runner runs. They check the table "Fake timers" in docs/testing/test-kit.md.
 const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
+const { connect } = require('node:net');
 const { setTimeout: realDelay } = require('node:timers/promises');
-const { useCluster } = require('streamkeeper/testkit');
-const { connectZooKeeper } = require('streamkeeper/zookeeper-client');
-const { CLIENTS } = require('./clients.cjs');
+
+const FAKES_BEFORE_IMPORT = process.env.FAKE_TIMERS === 'before';
 
 const isPendingAfter = (promise, ms) => Promise.race([promise.then(() => false), realDelay(ms, true)]);
 
@@ -12,8 +12,14 @@ async function assertWaits(promise) {
   assert(await isPendingAfter(promise, 1000), 'it completed although the fake clock did not move');
 }
 
-/** `timers` has the runner's functions `fake`, `advance` and `restore`. */
+/** `timers` has the runner's functions `fake`, `advance` and `restore`, and optionally `fakeForImport`. */
 exports.defineTests = ({ test, afterEach, hooks, timers }) => {
+  if (FAKES_BEFORE_IMPORT) (timers.fakeForImport ?? timers.fake)();
+  const { nothingLost, simulate, useCluster } = require('streamkeeper/testkit');
+  const { connectZooKeeper } = require('streamkeeper/zookeeper-client');
+  const { CLIENTS } = require('./clients.cjs');
+  timers.restore();
+
   const cluster = useCluster(hooks, { topics: { orders: 1 } });
   const orders = () => cluster.topic('orders');
   afterEach(() => void timers.restore());
@@ -71,6 +77,40 @@ exports.defineTests = ({ test, afterEach, hooks, timers }) => {
       assert.equal(cluster.topic('invoices').leaderOf(0), 1);
     });
   }
+
+  for (const name of ['kafkajs', 'facade']) {
+    testFaked(`${name}: a producer connects through a socketFactory`, async () => {
+      const socketFactory = ({ host, port, onConnect }) => connect({ host, port }, onConnect);
+      const producer = await CLIENTS[name](cluster, { socketFactory }).producer();
+      await producer.send('a');
+      await producer.close();
+      await orders().shouldHave(['a']);
+    });
+  }
+
+  test('test kit: a simulation runs, or asks for real timers and then runs', async () => {
+    const run = () =>
+      simulate({
+        seeds: 1,
+        topics: { orders: 1 },
+        program(world) {
+          const seen = [];
+          world.spawn('billing', (self) => {
+            const consumer = self.consumer({ groupId: 'billing', autoOffsetReset: 'earliest' });
+            consumer.subscribe('orders');
+            return consumer.run(({ value }) => void seen.push(String(value)));
+          });
+          return { fed: world.feed('orders', 3), seen };
+        },
+        rules: ({ fed, seen }) => ({ 'all orders arrive': nothingLost(fed, seen) }),
+      });
+    timers.fake();
+    if (FAKES_BEFORE_IMPORT) {
+      await assert.rejects(run, /restore the real timers/);
+      timers.restore();
+    }
+    await run();
+  });
 
   const testRetry = (name, outcome, check) =>
     testFaked(`${name}: a retry ${outcome}`, async () => {

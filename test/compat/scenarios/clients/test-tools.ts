@@ -10,6 +10,7 @@ import { installPackage, writeShownFile } from '../../../support/docs/snippets.t
 import type { Scenario } from '../../scenario.ts';
 
 const HTTP_MOCKS = { nock: '15.0.7', msw: '3.0.13' };
+const SINON = { sinon: '22.1.0' };
 const NODE_TEST = ['--test', '--test-timeout=20000'];
 
 interface Suite {
@@ -18,10 +19,21 @@ interface Suite {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-const SUITES: readonly Suite[] = [
+const FAKE_TIMER_SUITES: readonly Suite[] = [
   { tool: 'Jest', args: ['node_modules/jest/bin/jest.js', 'jest.test.cjs'] },
   { tool: 'Vitest', args: ['node_modules/vitest/vitest.mjs', 'run', 'vitest.test.mjs'] },
   { tool: 'node:test', args: [...NODE_TEST, '--test-global-setup=./global-setup.mjs', 'node.test.mjs'] },
+  { tool: 'Sinon', args: [...NODE_TEST, '--test-global-setup=./global-setup.mjs', 'sinon.test.mjs'] },
+];
+
+const SUITES: readonly Suite[] = [
+  ...FAKE_TIMER_SUITES.flatMap(({ tool, args }) =>
+    ['before', 'after'].map((order) => ({
+      tool: `${tool}, fake timers ${order} the import`,
+      args,
+      env: { FAKE_TIMERS: order },
+    })),
+  ),
   ...Object.keys(HTTP_MOCKS).map((tool) => ({
     tool,
     args: [...NODE_TEST, 'http-mocks.test.mjs'],
@@ -36,7 +48,11 @@ export const testToolScenarios: readonly Scenario[] = SUITES.map(({ tool, args, 
   fullOnly: true,
   async run({ toolbox }) {
     const node = await nodeOfVersion(toolbox, NEWEST_NODE);
-    const packages = [await toolbox.packages(PACKAGES_OF_PAGES), await toolbox.packages(HTTP_MOCKS)];
+    const packages = [
+      await toolbox.packages(PACKAGES_OF_PAGES),
+      await toolbox.packages(HTTP_MOCKS),
+      await toolbox.packages(SINON),
+    ];
     const workspace = new Workspace('test-tools');
     try {
       installPackage(workspace);
