@@ -21,6 +21,7 @@ import { TestTopic } from './cluster/topic.ts';
 import type { ClusterGeneration } from './cluster-generation.ts';
 import type { Inspector } from './common/inspector.ts';
 import type { Layout } from './common/layout.ts';
+import type { MachineName } from './common/machines.ts';
 import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
 import type { SecuredBrokers } from './security/secured-brokers.ts';
@@ -48,6 +49,7 @@ export interface CleanerDependencies {
   readonly layout: Layout;
   readonly watch: ClientWatch;
   readonly faults: Faults;
+  needsRestart(server: MachineName): boolean;
   now(): ClusterGeneration;
   secured(): SecuredBrokers | undefined;
   /** Makes the schema registry load its topic again. */
@@ -168,9 +170,12 @@ export class ClusterCleaner {
   }
 
   private async startServers(): Promise<void> {
-    const { now, layout } = this.deps;
-    const zookeepers = layout.zookeeperIds.map((id) => new TestZooKeeper(now, { role: 'zookeeper', id }));
-    const brokers = layout.brokerIds.map((id) => new TestBroker(now, { role: 'broker', id }));
+    const { now, layout, needsRestart } = this.deps;
+    const zookeeperNames = layout.zookeeperIds.map((id): MachineName => ({ role: 'zookeeper', id }));
+    const brokerNames = layout.brokerIds.map((id): MachineName => ({ role: 'broker', id }));
+    for (const name of [...zookeeperNames, ...brokerNames]) if (needsRestart(name)) now().nodes.kill(name);
+    const zookeepers = zookeeperNames.map((name) => new TestZooKeeper(now, name));
+    const brokers = brokerNames.map((name) => new TestBroker(now, name));
     const affected = [zookeepers, brokers].map((servers: readonly TestServer[]) =>
       servers.filter(({ isRunning, isPaused, isIsolated }) => !isRunning || isPaused || isIsolated),
     );

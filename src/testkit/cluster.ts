@@ -158,6 +158,7 @@ export class TestCluster implements AsyncDisposable {
     this.#interference = interferenceOf({ timeoutMs, notation, current: () => this.#generation, ...shared });
     this.#cleaner = new ClusterCleaner({
       faults: this.#interference.faults,
+      needsRestart: (server) => this.#interference.needsRestart(server),
       secured: () => this.#endpoints?.secured,
       reloadSchemas: async () =>
         this.#endpoints?.schemaRegistry?.reset({ reserved: 'all', resolvesAll: true }),

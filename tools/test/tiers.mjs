@@ -68,6 +68,7 @@ const ENTRIES = {
     'integration/metrics/access',
     'integration/schema-registry/rest-api',
     'integration/streams/state-directory',
+    'integration/testkit/after-faults',
     'integration/testkit/cluster',
     'integration/zookeeper/client',
   ],

@@ -2,6 +2,7 @@ import type { Env } from '../../env/env.ts';
 import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
 import type { FaultHost } from '../common/fault-host.ts';
+import type { MachineName } from '../common/machines.ts';
 import { FaultRegistry } from '../faults/fault-registry.ts';
 import { Faults } from '../faults/faults.ts';
 import { withFaultyDisk } from '../faults/full-disk.ts';
@@ -42,6 +43,7 @@ export class Interference {
 
   /** Returns the environment and options for one incarnation of a broker. */
   broker(id: number, env: Env): { env: Env; options: Pick<BrokerOptions, 'interceptors' | 'onHandlers'> } {
+    this.#registry.serverStarted({ broker: id });
     const disk = withFaultyDisk(env.disk, () => this.#registry.refusesWrite({ broker: id }));
     return {
       env: { ...env, disk, net: this.#zookeeper.netOf(id, env.net) },
@@ -60,6 +62,7 @@ export class Interference {
 
   /** Returns the environment for one incarnation of a ZooKeeper server. */
   zookeeper(id: number, env: Env): Env {
+    this.#registry.serverStarted({ zookeeper: id });
     const disk = withFaultyDisk(env.disk, () => this.#registry.refusesWrite({ zookeeper: id }));
     return { ...env, disk, net: this.#zookeeper.netOfServer(id, env) };
   }
@@ -67,6 +70,11 @@ export class Interference {
   /** Returns the environment for the test kit's own clients. */
   kit(env: Env): Env {
     return { ...env, net: this.#zookeeper.netOf('kit', env.net) };
+  }
+
+  /** Whether the server has failed a write, or still throttles another broker or the test kit. */
+  needsRestart({ role, id }: MachineName): boolean {
+    return this.#registry.isImpaired(role === 'broker' ? { broker: id } : { zookeeper: id });
   }
 
   /** Like `reset`, for servers that keep running. Requests held by a fault continue. */

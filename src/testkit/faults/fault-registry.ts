@@ -62,6 +62,8 @@ export class FaultRegistry {
   kafka: readonly KafkaRule[] = [];
   zookeeper: readonly ZooKeeperRule[] = [];
   #disks: readonly { readonly fault: LiveFault; readonly machine: Machine }[] = [];
+  /** By server, when the effects that outlast their faults end. */
+  readonly #impairedUntilMs = new Map<string, number>();
   readonly #host: FaultHost;
   #count = 0;
 
@@ -92,7 +94,24 @@ export class FaultRegistry {
     if (this.#disks.length === 0) return false;
     const full = this.#disks.find((disk) => nameOf(disk.machine) === nameOf(machine) && disk.fault.strikes());
     full?.fault.complete();
+    // The server stops a few turns later.
+    if (full !== undefined) this.impair(machine, Number.POSITIVE_INFINITY);
     return full !== undefined;
+  }
+
+  /** Records an effect that lifting its fault does not end, but a restart of the server does. */
+  impair(machine: Machine, forMs: number): void {
+    const name = nameOf(machine);
+    const untilMs = this.#host.env.clock.monotonicMs() + forMs;
+    this.#impairedUntilMs.set(name, Math.max(untilMs, this.#impairedUntilMs.get(name) ?? 0));
+  }
+
+  isImpaired(machine: Machine): boolean {
+    return (this.#impairedUntilMs.get(nameOf(machine)) ?? 0) > this.#host.env.clock.monotonicMs();
+  }
+
+  serverStarted(machine: Machine): void {
+    this.#impairedUntilMs.delete(nameOf(machine));
   }
 
   liftAll(ending: Ending): void {

@@ -190,10 +190,12 @@ export function respondWithError(
 
 /** Throttles like a quota (KIP-219): the response is sent at once and the next request waits. */
 function throttled(
-  { asked, context: { connection }, env, next }: Hit,
+  { asked, book, broker, brokers, context, env, next }: Hit,
   throttleTimeMs: number,
 ): HandlerReturn<unknown> {
+  const { connection } = context;
   const mute = (): void => {
+    if (brokers.senderOf(context) !== 'clients') book.impair({ broker }, throttleTimeMs);
     connection.mutedUntilMs = Math.max(
       connection.mutedUntilMs ?? 0,
       env.clock.monotonicMs() + throttleTimeMs,

@@ -24,6 +24,10 @@ import {
   DeleteGroupsResponse,
 } from '../../../../../src/wire/kafka/messages/42-delete-groups.ts';
 import {
+  ElectLeadersRequest,
+  ElectLeadersResponse,
+} from '../../../../../src/wire/kafka/messages/43-elect-leaders.ts';
+import {
   ListTransactionsRequest,
   ListTransactionsResponse,
 } from '../../../../../src/wire/kafka/messages/66-list-transactions.ts';
@@ -63,6 +67,29 @@ describe('the admin client routes requests', () => {
       assert.deepEqual(brokers.asked, ['1 CreateTopicsRequest', '2 CreateTopicsRequest']);
     });
   });
+
+  for (const [which, options] of [
+    ['all', {}],
+    ['named', { partitions: [{ topic: 'orders', partition: 0 }] }],
+  ] as const) {
+    it(`to the new controller when an election for ${which} partitions gets NOT_CONTROLLER`, async () => {
+      const brokers = new ScriptedBrokers();
+      brokers.on(ElectLeadersRequest, ElectLeadersResponse, (_, brokerId) => {
+        brokers.controllerId = 2;
+        const errorCode = brokerId === 1 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE;
+        const partitionResult = [{ partitionId: 0, errorCode, errorMessage: null }];
+        return {
+          throttleTimeMs: 0,
+          errorCode: 0,
+          replicaElectionResults: [{ topic: 'orders', partitionResult }],
+        };
+      });
+      await tell(brokers, async (admin) => {
+        assert.deepEqual([...(await admin.electLeaders('PREFERRED', options)).keys()], ['orders-0']);
+        assert.deepEqual(brokers.asked, ['1 ElectLeadersRequest', '2 ElectLeadersRequest']);
+      });
+    });
+  }
 
   it('again when the controller disconnects', async () => {
     const brokers = new ScriptedBrokers();
