@@ -244,7 +244,7 @@ export class SecuredListeners {
     return change.catch((error: unknown) => {
       if (!(error instanceof ConfigError)) throw error;
       this.deps.env.log.error(
-        'the changed listener settings are invalid; the previous settings stay in effect',
+        'the changed listener settings or stores are invalid; the previous settings stay in effect',
         {
           listener,
           reason: error.message,

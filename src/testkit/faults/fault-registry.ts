@@ -99,7 +99,7 @@ export class FaultRegistry {
     return full !== undefined;
   }
 
-  /** Records an effect that lifting its fault does not end, but a restart of the server does. */
+  /** Records an effect that lifting its fault does not end. For this time, `clean()` restarts the server. */
   impair(machine: Machine, forMs: number): void {
     const name = nameOf(machine);
     const untilMs = this.#host.env.clock.monotonicMs() + forMs;

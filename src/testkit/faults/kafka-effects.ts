@@ -188,6 +188,9 @@ export function respondWithError(
   return then(next(promptly(api.key === ApiKey.ShareFetch ? forgettingOthers(request, rest) : rest)), reply);
 }
 
+/** `clean()` outlasts this much of a throttle, so that the application keeps its connections. */
+const AWAITED_THROTTLE_MS = 15_000;
+
 /** Throttles like a quota (KIP-219): the response is sent at once and the next request waits. */
 function throttled(
   { asked, book, broker, brokers, context, env, next }: Hit,
@@ -195,7 +198,8 @@ function throttled(
 ): HandlerReturn<unknown> {
   const { connection } = context;
   const mute = (): void => {
-    if (brokers.senderOf(context) !== 'clients') book.impair({ broker }, throttleTimeMs);
+    if (brokers.senderOf(context) !== 'clients')
+      book.impair({ broker }, throttleTimeMs - AWAITED_THROTTLE_MS);
     connection.mutedUntilMs = Math.max(
       connection.mutedUntilMs ?? 0,
       env.clock.monotonicMs() + throttleTimeMs,

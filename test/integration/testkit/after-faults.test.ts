@@ -91,6 +91,10 @@ const OTHER_FAULTS: Record<string, Inject> = {
     void Promise.allSettled([client.create('/job', Buffer.from('old'))]);
     await fault.hit();
   },
+  'throttle of the test kit': async (cluster) => {
+    cluster.faults.on({ from: 'kit', api: 'Produce' }).throttle('5 min');
+    await cluster.topic('orders').produce([{ partition: 0, value: 'old' }]);
+  },
   'stop of the schema registry': (cluster) => cluster.schemaRegistry.stop(),
   'freeze of a consumer': async (cluster) => cluster.freeze(await groupMember(cluster)),
   'kill of a consumer': async (cluster) => cluster.kill(await groupMember(cluster)),
@@ -146,4 +150,13 @@ describe('the test cluster has all servers, preferred leaders and empty topics',
       });
     }
   }
+});
+
+it('clean() restarts no broker after a short throttle between brokers', async () => {
+  await using cluster = await startCluster({ brokers: 2, topics: { orders: 3 }, logLevel: 'silent' });
+  const registration = async () => (await (await cluster.zookeeperClient()).exists('/brokers/ids/1'))?.czxid;
+  const before = (await registration()) ?? assert.fail();
+  await trigger(cluster, cluster.faults.on({ from: 'brokers', broker: 1 }).throttle(300));
+  await cluster.clean();
+  assert.equal(await registration(), before);
 });
