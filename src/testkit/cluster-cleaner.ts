@@ -65,6 +65,8 @@ export class ClusterCleaner {
   /** Once in use between two tests, these stay in use: their consumer may only be reconnecting. */
   private readonly consumedTopics = new Set<string>();
   private readonly lastingGroups = new Set<string>();
+  /** The groups that had members when the baseline was set. */
+  private baselineGroups: readonly string[] = [];
   private hasWarned = false;
 
   constructor(deps: CleanerDependencies) {
@@ -125,7 +127,9 @@ export class ClusterCleaner {
     }
     const states = await surveyTopics(inspector);
     const topics = await Promise.all([...states.values()].map((state) => captureTopic(inspector, state)));
-    const idle = (await surveyGroups(inspector))
+    const groups = await surveyGroups(inspector);
+    this.baselineGroups = groups.flatMap(({ groupId, memberIds }) => (memberIds.length > 0 ? groupId : []));
+    const idle = groups
       .filter(({ memberIds, isShareGroup }) => memberIds.length === 0 && !isShareGroup)
       .map(({ groupId }) => groupId);
     const committed = idle.length === 0 ? [] : [...(await inspector.admin.listConsumerGroupOffsets(idle))];
@@ -198,7 +202,8 @@ export class ClusterCleaner {
       for (const memberId of memberIds) {
         const connection = watch.connectionOf(group, memberId);
         if (connection === undefined || open.includes(connection)) continue;
-        const mayReconnect = connection.isExternal && this.lastingGroups.has(group);
+        const wasCutOff = connection.precedesRestart && this.baselineGroups.includes(group);
+        const mayReconnect = connection.isExternal && (this.lastingGroups.has(group) || wasCutOff);
         if (!mayReconnect) await faults.expireSession({ group, memberId });
       }
     }

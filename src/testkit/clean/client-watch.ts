@@ -30,6 +30,8 @@ export interface WatchedConnection {
   readonly isExternal: boolean;
   /** Whether it has fetched, or has acted for a group member. */
   isConsuming: boolean;
+  /** Set for a member's connection when its broker starts again. That it is closed then says nothing about the client. */
+  precedesRestart?: true;
   readonly fetchedTopics: Set<string>;
   /** The latest fetch offsets, by `logKey`. */
   readonly positions: Map<string, number>;
@@ -100,6 +102,8 @@ export class ClientWatch {
     // A killed broker does not report its connections as closed.
     for (const [info, watched] of this.connections)
       if (watched.broker === broker.id) this.connections.delete(info);
+    for (const watched of this.members.values())
+      if (watched.broker === broker.id) watched.precedesRestart = true;
     return (request, context, next) => {
       const isClient = broker.senderOf(context) === 'clients';
       if (context.apiKey === ApiKey.CreateTopics) {

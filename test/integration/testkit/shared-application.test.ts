@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { inspect } from 'node:util';
 import kafkajs from 'kafkajs';
@@ -372,4 +372,29 @@ test('clean() never lowers the leader epoch of a topic, and restarts its offsets
   await cluster.topic('orders').delete();
   await cluster.topic('orders').create();
   assert.equal(epochs()[0], 0, 'without clean(), a recreated topic starts at epoch 0');
+});
+
+test('the first clean() keeps a member of the baseline whose coordinator was killed', async () => {
+  await using cluster = await startCluster(OPTIONS);
+  const consumer = kafkajsOf(cluster).consumer({ groupId: 'app', maxWaitTimeInMs: 20 });
+  const handler = new EventEmitter();
+  const members = async () => (await cluster.admin().describeConsumerGroups(['app'])).get('app')?.members;
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+  // While its handler waits, kafkajs does not contact the coordinator.
+  await consumer.run({
+    async eachMessage() {
+      handler.emit('started');
+      await once(handler, 'released');
+    },
+  });
+  try {
+    await cluster.setBaseline();
+    await Promise.all([once(handler, 'started'), cluster.topic('orders').produce('old')]);
+    await cluster.broker(1).kill();
+    await cluster.clean();
+    assert.equal((await members())?.length, 1);
+  } finally {
+    handler.emit('released');
+    await consumer.disconnect();
+  }
 });
