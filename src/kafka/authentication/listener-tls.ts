@@ -11,6 +11,7 @@ import {
 } from '../../env/tls.ts';
 import { alternativeNamesOf, subjectOf } from '../../security/tls/certificate-names.ts';
 import type { Certificates } from '../../security/tls/certificate-validity.ts';
+import { checkRenewal } from '../../security/tls/certificate-validity.ts';
 import { withJdkSettings } from '../../security/tls/jdk-settings.ts';
 import { kafkaTlsSettings } from '../../security/tls/kafka-settings.ts';
 import { readNamedFile, settingOf, withJvmTrustStore } from '../../security/tls/store-settings.ts';
@@ -154,6 +155,8 @@ export async function checkStoreReplacement(env: Env, old: ListenerTls, next: Li
   if (failure === undefined) return;
   // Stores that no longer work, as after their certificate has expired, must still be replaceable.
   if ((await tryHandshake(env, old, old)) !== undefined) return checkOwnHandshake(env, next);
+  // The remedy below does not help a certificate that is outside its dates.
+  checkRenewal(old, next, env.clock.nowMs());
   refuse(
     `brokers with the old and with the new stores could not connect to each other ${withRemedy(failure, 'add the new CA to the trust stores of all brokers first, with the previous key store in place')}`,
   );
