@@ -65,6 +65,7 @@ export class NativeCore {
         log.error('Offset out of range, resetting to default offset', { topic, partition, groupId }),
     };
     this.fetcher = new Fetcher(context, {
+      holdsProcess: true,
       mayFetch: (partitions) => this.mayFetch(partitions),
       started: (nodeId) => this.fetchStarted(nodeId),
       ended: (nodeId) => this.fetchEnded(nodeId),
