@@ -45,10 +45,19 @@ export async function stopServer({ pid, registration, listed }: LocalServer, giv
   // A server without a terminal ignores SIGHUP.
   const signal = ['HUP', '1'].includes(given) ? 'TERM' : given;
   const isClean = ['TERM', 'INT', '15', '2'].includes(signal);
-  if (isClean && listed === undefined && registration !== undefined) return requestStop(registration);
+  if (isClean && listed === undefined && registration !== undefined) return stopRegistered(registration);
   if (process.platform === 'win32' && !['KILL', '9'].includes(signal))
     throw new CliError(`SIGNAL=${signal} is not supported on Windows: use TERM, INT or KILL`);
   terminate(pid, /^\d+$/.test(signal) ? Number(signal) : `SIG${signal}`);
+}
+
+/** Starts a server's clean shutdown, or throws if the server cannot be reached. */
+export async function stopRegistered(server: Registration): Promise<void> {
+  if (await requestStop(server)) return;
+  const signal = process.platform === 'win32' ? '' : ', or send it SIGTERM where it runs';
+  throw new CliError(
+    `the stop request did not arrive at process ${server.pid} (${server.kind}), which may have too many open files: press Ctrl-C in its terminal${signal}`,
+  );
 }
 
 /** The command that ends a process immediately. */

@@ -1,10 +1,10 @@
 import { relative } from 'node:path';
 import { isAlive } from '../../env/node/lock-holder.ts';
 import type { Registration, ServerKind } from '../../env/node/run-directory.ts';
-import { registeredServers, requestStop } from '../../env/node/stop-requests.ts';
+import { registeredServers } from '../../env/node/stop-requests.ts';
 import { CliError } from '../common/failure.ts';
 import { waitUntil } from '../common/wait-until.ts';
-import { killCommand } from '../process/local-servers.ts';
+import { killCommand, stopRegistered } from '../process/local-servers.ts';
 import { type CommonFlags, EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
 interface StopFlags extends CommonFlags {
@@ -42,7 +42,7 @@ export async function stopServers(context: SubcommandContext<StopFlags>): Promis
   }
   for (const server of servers) {
     const { pid, kind } = server;
-    await requestStop(server);
+    await stopRegistered(server);
     if (!(await waitUntil(env, flags.maxWait, () => !isAlive({ pid, start: '' })))) {
       throw new CliError(
         `process ${pid} (${kind}) is still stopping: check its log, or end it with ${killCommand(pid)}`,

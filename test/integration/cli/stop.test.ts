@@ -17,6 +17,24 @@ const LIMIT_PROCESS_LIST = `
   const { readdirSync } = fs;
   fs.readdirSync = (path, ...rest) => (path === '/proc' ? process.env.VISIBLE.split(',') : readdirSync(path, ...rest));`;
 
+/** Uses up the process's file descriptors on SIGUSR2, and frees them for the shutdown. */
+const EXHAUST_DESCRIPTORS = `
+  const fs = require('node:fs');
+  process.on('SIGUSR2', () => {
+    require('node:child_process').execFileSync('/usr/bin/prlimit', ['--nofile=100', '--pid=' + process.pid]);
+    const held = [];
+    process.prependOnceListener('SIGTERM', () => held.forEach((each) => fs.closeSync(each)));
+    try {
+      for (;;) held.push(fs.openSync('/dev/null'));
+    } catch (error) {
+      console.log(error.code);
+    }
+  });`;
+
+const HIDE_PID_NAMESPACE = `
+  const { readlinkSync } = require('node:fs');
+  require('node:fs').readlinkSync = (path, ...rest) => readlinkSync(path === '/proc/self/ns/pid' ? '' : path, ...rest);`;
+
 const START = ['start', '--zookeeper-port=0', '--kafka-port=0', '--no-console', '--no-metrics'];
 const isWindows = process.platform === 'win32';
 
@@ -230,5 +248,34 @@ describe('the sample systemd units', () => {
     );
     const { status, stderr } = verify('verify', ...units);
     assert.deepEqual([status, stderr.match(/.*streamkeeper.*/g)], [0, null]);
+  });
+});
+
+describe('stopping a server that has no free file descriptor', {
+  timeout: 120_000,
+  skip: !existsSync('/usr/bin/prlimit') && 'needs prlimit',
+}, () => {
+  async function stopExhausted(t: TestContext, preload = '') {
+    const { serve, run, zooCfg, workspace } = machine(t);
+    const file = workspace.file('exhaust.cjs', EXHAUST_DESCRIPTORS + preload);
+    const more = { NODE_OPTIONS: `--require=${JSON.stringify(file)}` };
+    const { daemon } = await serve(launcher('zookeeper-server-start.sh'), [zooCfg], more);
+    daemon.child.kill('SIGUSR2');
+    await daemon.shows(/^EMFILE$/m, 60_000);
+    return { daemon, ...(await run('streamkeeper', ['stop', '--max-wait=20s'], more)) };
+  }
+
+  it('streamkeeper stop stops it cleanly', async (t) => {
+    const { daemon, code, stderr } = await stopExhausted(t);
+    assert.equal(code, 0, stderr);
+    assert.equal(await daemon.exited, 0);
+  });
+
+  it('streamkeeper stop sends no signal to a pid that may be of another container', async (t) => {
+    const { daemon, code, stderr } = await stopExhausted(t, HIDE_PID_NAMESPACE);
+    assert.match(stderr, /the stop request did not arrive .* send it SIGTERM/);
+    assert.deepEqual([code, daemon.child.exitCode], [1, null]);
+    daemon.child.kill('SIGTERM');
+    assert.equal(await daemon.exited, 0);
   });
 });
