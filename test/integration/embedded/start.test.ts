@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connect } from 'node:net';
+import { connect, Server } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import {
   createAdmin,
@@ -126,4 +126,22 @@ it('an address of IPv6 stands in brackets among the bootstrap servers', async ()
   };
   await using servers = await start({ ...quiet, zookeeper: { port: 0 }, kafka: { config } });
   assert.match(servers.bootstrapServers, /^127\.0\.0\.1:\d+,\[::1\]:19092$/);
+});
+
+it('start names the option of a port that the system refuses', async (t) => {
+  const { listen } = Server.prototype;
+  t.mock.method(Server.prototype, 'listen', function (this: Server, ...args: Parameters<typeof listen>) {
+    if (args[0].port !== 81) return listen.apply(this, args);
+    this.emit('error', Object.assign(new Error('permission denied'), { code: 'EACCES' }));
+    return this;
+  });
+  for (const server of ['zookeeper', 'kafka']) {
+    await assert.rejects(
+      start({ storage: 'memory', zookeeper: { port: 0 }, kafka: { port: 0 }, [server]: { port: 81 } }),
+      {
+        code: 'EACCES',
+        message: `port 81 on 127.0.0.1 is not allowed: choose another with --${server}-port`,
+      },
+    );
+  }
 });
