@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
+import { until } from '../../../tools/until.ts';
+import { repositoryPath } from '../../support/paths.ts';
 import { type Site, withPkcs12 } from './site.ts';
 import { assertRefused, type Stage } from './stage.ts';
 import { configureBrokerLogin } from './users.ts';
@@ -51,6 +54,24 @@ export async function issueShortLived(site: Site): Promise<void> {
     const properties = site.read('admin.properties').replaceAll('admin', user);
     site.write(`${user}.properties`, user === 'app' ? withPkcs12(properties) : properties);
   }
+}
+
+/** The password listener accepts a certificate without `clientAuth`, but ZooKeeper's peers do not. */
+export async function undoWrongRenewal(site: Site): Promise<void> {
+  const page = readFileSync(repositoryPath('docs/operations/security-tasks.md'), 'utf8');
+  const [, warning, backup] = /log for \[`(.+?)`.* restore `(.+?)`/.exec(page) ?? [];
+  assert(warning !== undefined, 'the page does not say how to check a renewal');
+  await site.shell(`issue wrong broker $'subjectAltName=IP:127.0.0.1,DNS:one.example.org\\nextendedKeyUsage=serverAuth'
+    upload wrong.pem one host.pem`);
+  await until('one listener reloads and the other warns', async () => {
+    const log = await site.shell('ssh one "cat /var/lib/streamkeeper/logs/kafka*"');
+    return log.includes('reloaded') && log.includes(warning);
+  });
+  await site.shell(`ssh one "cd /etc/streamkeeper && mv ${backup} host.pem"`);
+  await delay(RELOAD_MS);
+  // Host `one` must reconnect to the others without a restart of its own.
+  await site.restartEnsemble(site.hosts.slice(1));
+  await site.shell('streamkeeper topic create renewed -r 3');
 }
 
 export async function renewCertificates(stage: Stage): Promise<void> {

@@ -5,7 +5,7 @@ import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import type { Scenario } from '../scenario.ts';
 import { Applications, installApplications } from './applications.ts';
-import { issueShortLived, renewCertificates, replaceCa } from './certificates.ts';
+import { issueShortLived, renewCertificates, replaceCa, undoWrongRenewal } from './certificates.ts';
 import { useConsoleThroughProxy } from './proxy.ts';
 import { Services } from './services.ts';
 import { Site } from './site.ts';
@@ -23,6 +23,8 @@ async function checkoutToTest(toolbox: Toolbox): Promise<string> {
 async function deploy({ site, applications, services, say }: Stage): Promise<void> {
   await site.install();
   await site.start();
+  say('undoing a renewal with a wrong certificate');
+  await undoWrongRenewal(site);
   say('adding the ACLs');
   await Promise.all([applications.authorize(), services.authorize()]);
   say('starting the applications with short-lived certificates');

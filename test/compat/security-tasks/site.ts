@@ -92,8 +92,8 @@ export class Site extends ThreeHosts {
     await until('three brokers', async () => (await admin.apiVersions()).size === 3);
   }
 
-  async restartEnsemble(): Promise<void> {
-    for (const host of this.hosts) {
+  async restartEnsemble(hosts: readonly Host[] = this.hosts): Promise<void> {
+    for (const host of hosts) {
       await this.stopZooKeeper(host);
       await this.startZooKeeper(host);
       await this.awaitEnsemble();
