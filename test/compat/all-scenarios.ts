@@ -55,6 +55,7 @@ import { labGzipScenario } from './scenarios/console/lab-gzip.ts';
 import { labPictureScenario } from './scenarios/console/lab-picture.ts';
 import { labReplayScenarios } from './scenarios/console/lab-replay.ts';
 import { labTerminalScenario } from './scenarios/console/lab-terminal.ts';
+import { deploymentMonitoringScenario } from './scenarios/deployment-monitoring.ts';
 import { diskScenarios } from './scenarios/disk.ts';
 import { documentationScenarios } from './scenarios/documentation.ts';
 import { earlierReleasesScenarios } from './scenarios/earlier-releases.ts';
@@ -235,6 +236,7 @@ export const allScenarios: readonly Scenario[] = [
   migrationScaleScenario,
   migrationSettingsScenario,
   prometheusScenario,
+  deploymentMonitoringScenario,
   ...consoleScenarios,
   consoleTopicsScenario,
   consolePictureScenario,

@@ -10,6 +10,9 @@ const NOT_RUN = [
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  ...Array<string>(3).fill(
+    'docs/operations/deploying-a-cluster.md: the compat scenario "deployment monitoring" runs it',
+  ),
   // The scenario fails if it leaves out a block.
   ...Array<string>(17).fill(
     'docs/operations/security-tasks.md: the compat scenario "security tasks" runs it',
