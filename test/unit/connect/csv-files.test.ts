@@ -55,6 +55,18 @@ describe('CSV files', () => {
     assert.deepEqual(await read(env), [{ item: 'cable' }]);
   });
 
+  test('a header without a line break has no records, and later rows are read', async (env) => {
+    replace(env, 'a,b');
+    assert.deepEqual(await read(env), []);
+    const source = await openSourceTest(env, fileSource, { ...CSV, topic: 't', 'last.line.wait.ms': '0' });
+    for (let poll = 0; poll < 3; poll++) assert.deepEqual(await source.poll(), []);
+    replace(env, 'a,bc\n1,2\n');
+    assert.deepEqual(
+      (await source.poll()).map(({ value }) => value),
+      [{ a: '1', bc: '2' }],
+    );
+  });
+
   test('an unclosed quote skips only its own row', async (env) => {
     for (const last of ['z', '"z"']) {
       replace(env, `a,b\n1,"x\n2,y\n3,${last}\n`);

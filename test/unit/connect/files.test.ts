@@ -100,6 +100,9 @@ describe('the file source', () => {
       await assert.rejects(source.poll(), message);
       await source.restart();
       await assert.rejects(source.poll(), message);
+      await assert.rejects(source.poll(), /including lines that were already sent/);
+      const withoutOffset = await bed.source();
+      assert.deepEqual(await drain(withoutOffset), content.trimEnd().split('\n'));
       bed.host.env.disk.remove(file);
       await assert.rejects(source.poll(), { retriable: true, message: /removed or renamed/ });
     }
@@ -126,6 +129,7 @@ describe('the file source', () => {
     bed.append('a\nü😀\nb\n');
     assert.deepEqual(await at(2), ['ü😀', 'b']);
     await assert.rejects(at(6), /change the position to 9/);
+    assert.deepEqual(await at(9), ['b']);
   });
 
   test('reads a last row without a line break once the file is unchanged, and reports if it continues', async (bed) => {
@@ -191,6 +195,19 @@ describe('the file source', () => {
       [ROWS[0], { ...ROWS[1], note: null }],
     );
     assert.equal(records[1]?.valueSchema?.fields?.[2]?.schema.optional, true);
+  });
+
+  test('continues without a gap or a repetition after a bad row is corrected', async (bed) => {
+    bed.append('a,b\n1,2\n3\n5,6\n');
+    const source = await bed.source(CSV);
+    assert.equal((await source.poll()).length, 1);
+    await assert.rejects(source.poll(), /Complete or remove the row/);
+    bed.replace('a,b\n1,2\n3,4\n5,6\n');
+    await source.restart();
+    assert.deepEqual(await drain(source), [
+      { a: '3', b: '4' },
+      { a: '5', b: '6' },
+    ]);
   });
 
   test('names the line and the cause of what it cannot read', async (bed) => {
