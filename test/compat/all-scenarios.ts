@@ -28,6 +28,7 @@ import { connectPostgresCompareScenario } from './scenarios/connect-postgres-com
 import { connectPostgresLargeSnapshotScenario } from './scenarios/connect-postgres-large-snapshot.ts';
 import { connectLateTablesScenario } from './scenarios/connect-postgres-late-tables.ts';
 import { connectPostgresMigrationsScenarios } from './scenarios/connect-postgres-migrations.ts';
+import { connectPostgresRemediesScenario } from './scenarios/connect-postgres-remedies.ts';
 import { connectPostgresRepeatsScenario } from './scenarios/connect-postgres-repeats.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgres-sink-delivery.ts';
@@ -205,6 +206,7 @@ export const allScenarios: readonly Scenario[] = [
   connectReplicaTableScenario,
   connectReplicaUpgradeScenario,
   connectPostgresSnapshotsScenario,
+  connectPostgresRemediesScenario,
   connectPostgresRepeatsScenario,
   connectPostgresSinkDeliveryScenario,
   connectDebeziumScenario,

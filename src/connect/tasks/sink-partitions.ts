@@ -37,7 +37,7 @@ export class SinkPartitions {
       warnOfDefault(
         session.context,
         'consumer.override.auto.offset.reset',
-        `Records of ${place.topic} were skipped, usually because they were deleted before they were read. A copy of a table needs a new snapshot. Increase the topic's retention, or set consumer.override.auto.offset.reset=earliest to accept this.`,
+        `Records of ${place.topic} were skipped, usually because they were deleted before they were read. A copy of a table needs a new snapshot, which removes deleted rows only with replica.mode. Increase the topic's retention, or set consumer.override.auto.offset.reset=earliest to accept this.`,
       );
     };
   }

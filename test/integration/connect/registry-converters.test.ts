@@ -98,6 +98,18 @@ describe('converters with a schema registry', () => {
     await assert.rejects(async () => refusing.toConnect('t', bytes), /rule hide/);
   });
 
+  it('names the compatibility level and its risk when the registry refuses a schema', async (t) => {
+    server.intercept = () => jsonResponse(409, { error_code: 409, message: 'The schema is incompatible.' });
+    t.after(() => {
+      server.intercept = undefined;
+    });
+    const converter = await open('AVRO');
+    await assert.rejects(async () => converter.fromConnect('migrated', ID, { id: 1 }), {
+      code: 'INCOMPATIBLE',
+      message: /schema compatibility migrated-value --level NONE.*can break readers/,
+    });
+  });
+
   it('reads Avro from other producers', async () => {
     const fields = Object.entries({
       price: { type: 'bytes', logicalType: 'decimal', precision: 5, scale: 2 },

@@ -156,9 +156,9 @@ describe('a mirror', () => {
   );
 
   withBroker(
-    'does not copy a topic back or into itself under identity names',
+    'does not copy a topic back or into itself under identity names, until the offset syncs are deleted',
     async ({ cluster, env, producer }) => {
-      await secondCluster(cluster, env);
+      const target = await secondCluster(cluster, env);
       await producer.send({ topic: 'orders', value: 'once' });
       const [onA, onB] = await Promise.all([startWorker(env, A), startWorker(env, B)]);
       // The opposite mirror must not depend on offset syncs, which follow the creation of a copy.
@@ -174,6 +174,14 @@ describe('a mirror', () => {
         [1, 1],
       );
       assert.match((await onA.taskStatus('self', 0)).trace ?? '', /into itself/);
+      await onB.stop('m');
+      await cluster.sim.advance(1000);
+      await target.deleteTopics(['mirror-offsets.a.internal']);
+      await cluster.sim.advance(5000);
+      assert.deepEqual(
+        (await read(env, A, 'orders')).map(({ value }) => String(value)),
+        ['once', 'once'],
+      );
     },
   );
 

@@ -214,6 +214,16 @@ describe('a sink task', () => {
     },
   );
 
+  withTasks('loses nothing if a wrong converter is corrected, as its status advises', async (bench) => {
+    const { durable, plugins } = store();
+    await send(bench, ['0', 'a', 'b']);
+    bench.start(bench.host(plugins), JSON_VALUES);
+    await bench.until(() => /^FAILED.*fix the cause and restart.*all later ones/.test(bench.status));
+    bench.start(bench.host(plugins), SETTINGS);
+    await bench.until(async () => (await committed(bench)) === 3);
+    assert.deepEqual(durable, ['0', 'a', 'b']);
+  });
+
   withTasks('explains that a transform has returned nothing', async (bench) => {
     const nothing = transform({ name: 'nothing', config: {}, create: () => () => undefined as never });
     await send(bench, ['0']);

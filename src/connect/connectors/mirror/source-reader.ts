@@ -295,7 +295,7 @@ export class SourceReader {
   private refuseUnlessReset(text: string): void {
     if (this.reset === 'none')
       throw new DataError(
-        `${text}. Change the connector's offsets, or remove source.consumer.auto.offset.reset=none.`,
+        `${text}. Change the connector's offsets, or remove source.consumer.auto.offset.reset=none to copy all records that the partition has now, even if they were copied before.`,
       );
   }
 

@@ -287,7 +287,7 @@ export class TopicCopier {
     return (topic) => {
       if (copies.has(topic))
         this.warnOnce(
-          `${topic} is not copied, because it is a copy from this cluster. If that mirror has ended, delete ${opposite} in the source cluster.`,
+          `${topic} is not copied, because it is a copy from this cluster. If that mirror has ended, delete ${opposite} in the source cluster. The whole topic is then copied, which repeats the records that this cluster still has.`,
         );
       return copies.has(topic);
     };

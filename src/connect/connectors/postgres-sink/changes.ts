@@ -184,7 +184,7 @@ export function changeOf(record: SinkRecord, options: Options): Change | undefin
   if (op === 'm' || (op === 'd' && !options.deletes) || (op === 't' && !options.truncates)) return undefined;
   if (record.headers?.some(({ key }) => key === REUSED_KEY_HEADER))
     throw new DataError(
-      `another row may have the deferrable key of this delete: send such deletes to a dead letter topic with errors.tolerance=all and compare their keys with the source table, or apply them by dropping the header ${REUSED_KEY_HEADER}`,
+      `another row may have the deferrable key of this delete: send such deletes to a dead letter topic with errors.tolerance=all and compare their keys with the source table, or apply them by dropping the header ${REUSED_KEY_HEADER}, which can delete the wrong row`,
     );
   const table = tableOfRecord(record, options);
   if (op === 't') return { record, table, action: 'truncate', keys: [], values: [], unchanged: [] };

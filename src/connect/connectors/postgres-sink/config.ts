@@ -330,3 +330,7 @@ export function connectionOf(
   };
   return withDriverKeys(connection, config, context);
 }
+
+/** Follows each advice to reset the sink's offsets. */
+export const RESET_EFFECT =
+  'A reset writes only the records that Kafka still has, and with insert.mode=insert it repeats rows in all tables';

@@ -64,7 +64,7 @@ export function problemOf(table: string, state: ReplicaState): string | undefine
   const problem = isInterrupted ? 'incomplete' : state.problem;
   if (sharedWith === undefined)
     return problem && problem !== 'noKey' ? `The table ${table} ${PROBLEMS[problem]}.` : undefined;
-  return `Snapshots remove no rows from ${table}, because it has records of both ${source ?? topic} and ${sharedWith}: give each its own table, delete the table's row in ${SNAPSHOTS_TABLE}, and request a snapshot.`;
+  return `Snapshots remove no rows from ${table}, because it has records of both ${source ?? topic} and ${sharedWith}: give each its own table, delete the table's row in ${SNAPSHOTS_TABLE}, and request a snapshot of both, which removes the other's rows from this table.`;
 }
 
 /** A snapshot of one source table must not remove the rows of another. */

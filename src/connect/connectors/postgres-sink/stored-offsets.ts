@@ -5,7 +5,7 @@ import { RetriableError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
-import type { Options } from './config.ts';
+import { type Options, RESET_EFFECT } from './config.ts';
 import { type Database, DDL_LOCK } from './database.ts';
 import { type OffsetRow, readBackups, writeBackups } from './offset-backups.ts';
 import { type PendingRecords, partitionOf } from './pending-records.ts';
@@ -146,11 +146,11 @@ export class StoredOffsets {
         pending.postpone({ ...first, offset: partition.next }, new RetriableError(message));
       } else if (checkpoint.stored !== undefined && epoch !== NO_EPOCH) {
         throw new Error(
-          `the offset of ${key} in ${OFFSETS_TABLE} is from before the last change of the connector's offsets, as after a restore: stop the connector, and reset its offsets or set them to where the database ends`,
+          `the offset of ${key} in ${OFFSETS_TABLE} is from before the last change of the connector's offsets, as after a restore: stop the connector, and set its offsets to where the database ends, or reset them. ${RESET_EFFECT}`,
         );
       } else if (checkpoint.stored !== undefined) {
         this.log.warn(
-          `${OFFSETS_TABLE} has lost the offset of ${key}, so the sink continues at offset ${first.offset}. If the database lacks earlier records, stop the connector and reset its offsets`,
+          `${OFFSETS_TABLE} has lost the offset of ${key}, so the sink continues at offset ${first.offset}. If the database lacks earlier records, stop the connector and set its offsets to where the database ends, or reset them. ${RESET_EFFECT}`,
         );
       }
     }

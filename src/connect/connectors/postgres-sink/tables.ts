@@ -7,7 +7,7 @@ import { valueOfExistingRows } from '../postgres/added-columns.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import { type Cell, type Change, columnNameOf, quotedName } from './changes.ts';
 import { ColumnFit, type SizedColumn } from './column-fit.ts';
-import type { Options } from './config.ts';
+import { type Options, RESET_EFFECT } from './config.ts';
 import { DDL_LOCK } from './database.ts';
 import { EXTENSION_TYPES } from './extension-types.ts';
 import { literal, type Row } from './statements.ts';
@@ -103,7 +103,7 @@ export class Tables {
     const { table, keys, values, unchanged, record } = change;
     if (this.seen.has(table))
       throw new RetriableError(
-        `the table ${table} was dropped or renamed: restore it, or stop the connector and reset its offsets to write all records again`,
+        `the table ${table} was dropped or renamed: restore it with all its rows, or stop the connector and reset its offsets. ${RESET_EFFECT}`,
       );
     if (!this.options.creates)
       throw new RetriableError(`the table ${table} does not exist: create it, or set auto.create=true`);

@@ -89,6 +89,18 @@ export function offsetTests(): void {
     await bed.has('t', '1', '1', '2');
   });
 
+  withSink('after a restore, offsets that are set to where the database ends repeat no row', async (bed) => {
+    await open(bed);
+    const records = [1, 2, 3].map((id) => bed.row(id, {}));
+    await bed.put(records.slice(0, 1));
+    bed.epochs.set('t-0', { id: 'after the backup', stored: 2 });
+    await assert.rejects(bed.put(records.slice(2)), /where the database ends, or reset.*repeats rows/);
+    bed.epochs.set('t-0', { id: 'altered' });
+    await bed.open();
+    await bed.put(records.slice(1));
+    await bed.has('t', '1', '2', '3');
+  });
+
   withSink('under a publication, the offsets are unlogged and outlast a crash', async (bed) => {
     await bed.sql('CREATE PUBLICATION everything FOR TABLES IN SCHEMA public');
     await open(bed);

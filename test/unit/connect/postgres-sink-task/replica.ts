@@ -241,6 +241,22 @@ export function replicaTests(): void {
       assert.equal(bed.timers.size, 1);
     });
 
+  withReplica('source tables that shared a table get equal copies after the advised steps', async (bed) => {
+    const snapshot = (generation: number, table: string, id: number, origin?: Origin) => {
+      const { start, row, end } = generationOf(bed, generation, { table });
+      return bed.put([start(origin), row(id, { s: table }, origin), end(origin)]);
+    };
+    await snapshot(10, 't', 1);
+    await snapshot(20, 'other', 2);
+    assert.match(await bed.check(), /request a snapshot of both/);
+    await bed.sql('DELETE FROM streamkeeper_sink_snapshots');
+    await snapshot(30, 't', 1);
+    await bed.has('t', '1 t');
+    await snapshot(40, 'other', 2, { topic: 'u' });
+    await bed.has('u', '2 other');
+    assert.equal(await bed.check(), '');
+  });
+
   withSink('a snapshot whose noted keys were dropped deletes no row', async (bed) => {
     await bed.sql(`${UNIQUE}; INSERT INTO t VALUES (1, 'a')`);
     await bed.open(REPLICA);

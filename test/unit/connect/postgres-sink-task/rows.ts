@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { REUSED_KEY_HEADER } from '../../../../src/connect/connectors/postgres/delete-headers.ts';
 import { REPEATED_HEADER } from '../../../../src/connect/connectors/postgres/replica-protocol.ts';
 import { matchAll, withSink } from '../../../support/connect/postgres-sink-bed.ts';
 
@@ -65,13 +66,36 @@ export function rowTests(): void {
     assert.deepEqual(written.map(({ name }) => name).sort(), ['public.t', 'public.u']);
   });
 
-  withSink('a dropped table is not created again', async (bed) => {
-    await bed.open({ ...PLAIN, 'auto.create': 'true' });
-    await bed.put([bed.row(1, {})]);
-    await bed.sql('DROP TABLE t');
-    await bed.put([bed.row(2, {})]);
-    matchAll(bed.calls, /^postpone t-0@1: .*was dropped or renamed/);
-  });
+  withSink(
+    'a dropped table is created again only after a reset, which repeats rows of others',
+    async (bed) => {
+      await bed.open({ 'auto.create': 'true' });
+      const records = [bed.row(1, {}), bed.row(7, {}, U), bed.row(2, {})];
+      await bed.put(records.slice(0, 2));
+      await bed.sql('DROP TABLE t');
+      await bed.put(records.slice(2));
+      matchAll(bed.calls, /^postpone t-0@1: .*was dropped or renamed.*repeats rows in all tables/);
+      for (const partition of ['t-0', 'u-0']) bed.epochs.set(partition, { id: 'reset' });
+      await bed.open({ 'auto.create': 'true' });
+      await bed.put(records);
+      await bed.has('t', '1', '2');
+      await bed.has('u', '7', '7');
+    },
+  );
+
+  withSink(
+    'a delete of a reused key is rejected, and without its header removes the newer row',
+    async (bed) => {
+      await bed.open({ ...UPSERT, 'auto.create': 'true' });
+      const rows = [bed.row(2, { s: 'old' }), bed.row(2, { s: 'new' })];
+      const deletion = bed.row(2);
+      await bed.put([...rows, { ...deletion, headers: [{ key: REUSED_KEY_HEADER, value: 'true' }] }]);
+      assert.match(bed.calls.join(), /reject 2: .*can delete the wrong row/);
+      await bed.has('t', '2 new');
+      await bed.put([deletion]);
+      await bed.has('t');
+    },
+  );
 
   withSink('a column that cannot be widened postpones its table, and others are written', async (bed) => {
     await bed.sql(

@@ -47,7 +47,7 @@ export class TableErrors {
     if (this.isTolerant) return;
     if (this.isReplica) throw error;
     throw new DataError(
-      `${errorMessage(error)} To skip such changes and capture the other tables, set errors.tolerance=all.`,
+      `${errorMessage(error)} With errors.tolerance=all, the other tables continue, but every change that fails is lost, which can be all of this table's.`,
       { cause: error },
     );
   }

@@ -126,7 +126,7 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
   if (table.isKeyUnknown && customKey === undefined) {
     throw new DataError(
       `The table ${qualified(table)} was dropped, and with REPLICA IDENTITY FULL its remaining changes do not show the primary key. ` +
-        'Name the key in message.key.columns, or exclude the table with table.exclude.list or table.include.list.',
+        'Name the key in message.key.columns, or exclude the table with table.exclude.list or table.include.list, which loses those changes.',
     );
   }
   const keyNames = customKey ?? table.key;
@@ -235,7 +235,8 @@ export class TableEvents {
     if (!this.layout.key.every(({ name }) => name in old)) {
       throw new DataError(
         `A delete from ${qualified(this.table)} has no key, because the table's replica identity does not include it. ` +
-          'Set REPLICA IDENTITY to FULL, or to DEFAULT for the primary key, and pass the earlier deletes with skipped.operations=d or a new snapshot.',
+          'Set REPLICA IDENTITY to FULL, or to DEFAULT for the primary key. Then set skipped.operations=d until the task has passed the earlier deletes. ' +
+          'That skips the deletes of all tables, so copies keep those rows.',
       );
     }
     const event = this.event('d', old, this.completed(old), null, origin, headers);
