@@ -1,6 +1,6 @@
 import type { Disk } from '../../env/disk.ts';
 import { replaceFile, replaceFileAsync } from '../../storage/replace-file.ts';
-import { PersistenceError } from './persistence-error.ts';
+import { DAMAGED_DATA_REMEDY, PersistenceError } from './persistence-error.ts';
 
 /** The files in which an ensemble member stores its accepted epoch and its current epoch. */
 export type EpochName = 'acceptedEpoch' | 'currentEpoch';
@@ -15,8 +15,7 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): numbe
   const epoch = Number(text);
   if (!/^\d{1,10}$/.test(text) || epoch > MAX_EPOCH) {
     throw new PersistenceError(
-      `${path} holds "${text.slice(0, 40)}" instead of an epoch. Restore it from a backup, or empty the data ` +
-        'directory of this server if the other servers of its ensemble have the data',
+      `${path} holds "${text.slice(0, 40)}" instead of an epoch. ${DAMAGED_DATA_REMEDY}`,
     );
   }
   return epoch;

@@ -1,10 +1,6 @@
 import { hex } from '../../base/hex.ts';
 import { counterOf, follows } from '../../wire/zookeeper/zxid.ts';
-import { PersistenceError } from './persistence-error.ts';
-
-const REMEDY =
-  'Restore the missing or damaged files from a backup, or empty the data directory of this server if the other servers of its ' +
-  'ensemble have the data';
+import { DAMAGED_DATA_REMEDY, PersistenceError } from './persistence-error.ts';
 
 /**
  * Detects transactions missing from a replay. Zxids are consecutive within an epoch, so a gap means a deleted
@@ -31,7 +27,7 @@ export class HoleCheck {
     // Apache's server logs an unparsable request with the zxid of the previous transaction.
     if (last !== undefined && zxid > last && !follows(last, zxid)) {
       throw new PersistenceError(
-        `${path} continues with transaction ${hex(zxid)} after ${hex(last)}: the transactions in between are missing. ${REMEDY}`,
+        `${path} continues with transaction ${hex(zxid)} after ${hex(last)}: the transactions in between are missing. ${DAMAGED_DATA_REMEDY}`,
       );
     }
     for (let due = damaged.at(-1); due !== undefined && due <= zxid; due = damaged.at(-1)) {
@@ -50,6 +46,6 @@ export class HoleCheck {
 
 function lost(due: number): PersistenceError {
   return new PersistenceError(
-    `the snapshot of transaction ${hex(due)} is damaged, and the logs do not contain all of its transactions. ${REMEDY}`,
+    `the snapshot of transaction ${hex(due)} is damaged, and the logs do not contain all of its transactions. ${DAMAGED_DATA_REMEDY}`,
   );
 }

@@ -70,7 +70,6 @@ export function checkReachesBack(disk: Disk, directory: string, zxid: number): v
   const [first] = logsFrom(listLogs(disk, directory), zxid);
   if (first !== undefined && first.zxid <= zxid) return;
   throw new CannotTruncateError(
-    `${directory} has no log that reaches back to 0x${zxid.toString(16)}, so it cannot be truncated. ` +
-      'Empty the data directory of this server; it gets the data from its leader',
+    `${directory} has no log that reaches back to 0x${zxid.toString(16)}, so it cannot be truncated`,
   );
 }

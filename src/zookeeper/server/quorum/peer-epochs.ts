@@ -1,6 +1,6 @@
 import { Sequence } from '../../../base/collections.ts';
 import type { Log } from '../../../env/log.ts';
-import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { DAMAGED_DATA_REMEDY, PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Store } from '../../persistence/store.ts';
 import { epochOf } from '../../pipeline/zxid.ts';
 
@@ -27,7 +27,7 @@ export class PeerEpochs {
     if (this.acceptedEpoch < this.currentEpoch) {
       throw new PersistenceError(
         `acceptedEpoch ${this.acceptedEpoch} is below currentEpoch ${this.currentEpoch}: one of the files belongs to ` +
-          'another server. Restore both from a backup, or empty the data directory; the leader has the data',
+          `another server. ${DAMAGED_DATA_REMEDY}`,
       );
     }
     if (historyEpoch > this.acceptedEpoch) {

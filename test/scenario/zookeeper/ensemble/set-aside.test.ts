@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { DAMAGED_DATA_REMEDY } from '../../../../src/zookeeper/persistence/persistence-error.ts';
+import { sweep } from '../../../support/seeds.ts';
 import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const FILES = '/data/version-2';
@@ -181,6 +183,15 @@ describe('a survivor whose zxids two emptied members have reused', () => {
     assertAllServe(zk, TEN);
   });
 
+  scenario("serves the leader's tree once its files are moved aside", async (zk) => {
+    await mixTrees(zk);
+    zk.kill(1);
+    zk.host(1).restart().disk.rename(FILES, `${FILES}.old`);
+    await zk.start(1);
+    await zk.serving();
+    assertAllServe(zk, [...paths('new', 20), '/mixed']);
+  });
+
   scenario("keeps its files as diverged when it gets the leader's snapshot", async (zk) => {
     await mixTrees(zk);
     zk.kill(1);
@@ -201,4 +212,34 @@ describe('a member that has replayed its log', () => {
     await zk.sim.advance(1000);
     for (const id of zk.ids) assert.ok(zk.host(id).env.disk.list(FILES).includes('snapshot.10000000b'));
   });
+});
+
+describe('a member with damaged files', () => {
+  const LOGS = '/logs/version-2';
+  for (const prefix of sweep([`${LOGS}/log.`, `${FILES}/snapshot.`, `${FILES}/currentEpoch`])) {
+    scenario(
+      `gets all znodes back by the remedy for ${prefix}*`,
+      async (zk) => {
+        await zk.startAll();
+        await createAll(zk, await zk.serving(), TEN);
+        zk.kill(1);
+        const { disk } = zk.host(1).restart();
+        const pathsIn = (directory: string) => disk.list(directory).map((name) => `${directory}/${name}`);
+        for (const path of [FILES, LOGS].flatMap(pathsIn).filter((each) => each.startsWith(prefix))) {
+          const file = disk.open(path, 'write');
+          file.write([Buffer.from('damage')], 0);
+          file.close();
+        }
+        await assert.rejects(zk.start(1), ({ message }: Error) => message.includes(DAMAGED_DATA_REMEDY));
+        for (const directory of [FILES, LOGS]) {
+          disk.rename(directory, `${directory}.old`);
+          disk.makeDirectory(directory);
+        }
+        await zk.start(1);
+        await zk.serving();
+        assertAllServe(zk, TEN);
+      },
+      '/logs',
+    );
+  }
 });
