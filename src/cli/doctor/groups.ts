@@ -26,7 +26,7 @@ async function checkOffsets(admin: Admin, groups: readonly GroupListing[]): Prom
       verdict: 'warning',
       message: `groups can skip records, because their offset is beyond the end of the log: ${places}`,
       remedy:
-        'stop the members, and move the offsets with "streamkeeper group reset": the group skips unread records before the new offsets, and reads all later ones',
+        'stop the members, and move only these offsets with "streamkeeper group reset GROUP -t TOPIC:PARTITION --to WHERE": the group skips unread records before the new offsets, and reads all later ones',
     });
   }
   if (unread.length > 0) {

@@ -42,7 +42,7 @@ function findingOf(waiting: WaitingPartition): Finding {
     );
     if (best === null)
       remedies.push(
-        'to continue without the lost records, set unclean.leader.election.enable=true for the topic',
+        'to continue without the lost records, set unclean.leader.election.enable=true for the topic until it has a leader',
       );
   }
   if (preferredByApache.length > 0)

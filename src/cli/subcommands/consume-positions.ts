@@ -90,9 +90,15 @@ export async function warnOfStartAtEnd(
     const others = partitions.filter((partition) => !committed.has(partitionKey(partition)));
     if (others.length === 0) return;
     const ranges = await rangesOf(consumer, await consumer.endOffsets(others, { signal }), signal);
-    const topics = [...new Set(ranges.filter(({ start, end }) => start < end).map(({ topic }) => topic))];
+    const skipped = ranges.filter(({ start, end }) => start < end);
+    const topics = [...new Set(skipped.map(({ topic }) => topic))];
     if (topics.length === 0) return;
-    const reset = `streamkeeper group reset ${flags.group} -t ${topics.join(' -t ')} --to earliest`;
+    // A reset of the whole topic would repeat the records of partitions that have an offset.
+    const scopes = topics.map(
+      (topic) =>
+        `-t ${topic}:${skipped.flatMap((one) => (one.topic === topic ? [one.partition] : [])).join(',')}`,
+    );
+    const reset = `streamkeeper group reset ${flags.group} ${scopes.join(' ')} --to earliest`;
     output.warn(
       `group ${flags.group} starts at the end of ${topics.join(', ')} where it has no committed offset, and waits for new records: for the earlier ones, use a new group with --offset beginning, or stop and run ${reset}`,
     );

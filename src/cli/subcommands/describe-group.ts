@@ -59,7 +59,7 @@ function warnBeyondEnd(output: Output, { group, partitions }: Described): void {
   const beyond = partitions.filter((one) => isBeyondEnd('start' in one ? one.start : one.committed, one.end));
   if (beyond.length === 0) return;
   output.warn(
-    `the offset of group ${group} is beyond the end of ${beyond.map(partitionKey).join(', ')}, so it can skip the next records: move it with "group reset"`,
+    `the offset of group ${group} is beyond the end of ${beyond.map(partitionKey).join(', ')}, so it can skip the next records: move it with "group reset -t TOPIC:PARTITION", where --to earliest skips nothing but repeats records`,
   );
 }
 

@@ -133,7 +133,8 @@ export class SharePartitions {
     if (nowMs - this.loggedAtMs < LOG_INTERVAL_MS) return;
     this.loggedAtMs = nowMs;
     env.log.warn(
-      'a share group cannot read a partition. If its state is missing, stop its members and reset its offsets',
+      'a share group cannot read a partition. If its state is missing, stop its members and reset its offsets: ' +
+        'it then skips the records before the new offsets, and gets all later ones, even those that it has acknowledged',
       { ...key, topic: metadata.image.topicById(key.topicId)?.name, reason: errorMessage },
     );
   }

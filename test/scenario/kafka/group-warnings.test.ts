@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkGroups } from '../../../src/cli/doctor/groups.ts';
+import { warnOfStartAtEnd } from '../../../src/cli/subcommands/consume-positions.ts';
 import { describeGroups } from '../../../src/cli/subcommands/describe-group.ts';
 import { listGroups } from '../../../src/cli/subcommands/group.ts';
+import { resetGroup } from '../../../src/cli/subcommands/group-reset.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { subcommandContext } from '../../support/subcommand-context.ts';
@@ -76,3 +79,32 @@ test('group describe reports a failed lookup as an error of that group', async (
   assert.equal(await sim.run(() => describeGroups(context)), 1);
   assert.match(context.stdout.join(), /^\{"groups":\[\],"errors":\[\{"name":"readers"/);
 });
+
+test('the resets that consume and doctor advise leave the other partitions of the group alone', () =>
+  withCluster(async (cluster, admin) => {
+    const { env } = cluster.sim.host('app');
+    await cluster.createTopic('jobs', [[1], [1], [1]]);
+    const partitions = [0, 1, 2].map((partition) => ({ topic: 'jobs', partition }));
+    await using producer = new Producer(env, { bootstrapServers: SERVER });
+    await producer.sendMany(partitions.map((one) => ({ ...one, value: 'job' })));
+    const commit = (partition: number, offset: number) =>
+      admin.alterConsumerGroupOffsets('readers', [{ topic: 'jobs', partition, offset }]);
+    await commit(0, 1);
+    await using consumer = new Consumer(env, { bootstrapServers: SERVER, groupId: 'readers' });
+    const offsetsAfterReset = async (scope = '') => {
+      const flags = { bootstrapServer: SERVER, topic: [scope], to: 'earliest' };
+      assert.equal(await resetGroup(subcommandContext(env, flags, ['readers'])), 0);
+      return (await consumer.committed(partitions)).map(({ offset }) => offset);
+    };
+
+    const consume = subcommandContext(env, { bootstrapServer: SERVER, group: 'readers' });
+    await warnOfStartAtEnd(consume, consumer, partitions);
+    const scope = /group reset readers -t (\S+) --to earliest$/.exec(consume.stderr.join())?.[1];
+    assert.deepEqual(await offsetsAfterReset(scope), [1, 0, 0]);
+
+    await commit(2, 9);
+    const [finding] = await checkGroups(admin);
+    assert.match(`${finding?.message}; ${finding?.remedy}`, /readers in jobs-2; .* -t TOPIC:PARTITION/);
+    assert.deepEqual(await offsetsAfterReset('jobs:2'), [1, 0, 0]);
+    assert.deepEqual(await checkGroups(admin), []);
+  }));

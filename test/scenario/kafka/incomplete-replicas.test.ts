@@ -153,3 +153,31 @@ it("the log and the doctor name -stray directories until they are deleted, and t
     for (const path of strays) removeTree(cluster.host(1).disk, path);
     assert.deepEqual(await doctor(cluster), []);
   }));
+
+it('the only replica serves all its records once its damaged partition.metadata is removed', () =>
+  withOrders([1], async (site, cluster) => {
+    await cluster.stop(1);
+    cluster.host(1).disk.tree.file(`${FOLDER}/partition.metadata`)?.truncate(5);
+    await site.start(1);
+    assert.match(
+      cluster.sim.logLines.flatMap(({ fields }) => fields?.['error'] ?? []).join(),
+      /remove the file and restart the broker/,
+    );
+    remove(cluster, 1, ['partition.metadata']);
+    await site.restart();
+    await assertElects(site, { leader: 1, unreadable: 0 });
+  }));
+
+it('a trim past a future timestamp lets retention continue, and keeps the later records that have not expired', () =>
+  new ClusterSimulation(1, { 'log.retention.check.interval.ms': '1000' }).run(1, async (cluster) => {
+    const MONTH_MS = 30 * 24 * 3_600_000;
+    const site = new Site(cluster, 'orders');
+    await cluster.createTopic('orders', [[1]], { 'segment.bytes': '150' });
+    for (const ageMs of [-MONTH_MS, MONTH_MS, 0]) await site.produce('key', ageMs);
+    await cluster.sim.advance(35_000);
+    assert.ok(hasLogged(cluster, 'cannot delete segment 0', 'both delete the oldest records'));
+    await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers: 'broker-1:9092' });
+    await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 1 }]);
+    await cluster.sim.advance(3000);
+    assert.deepEqual(segmentsOf(cluster, 1), [2]);
+  }));

@@ -5,6 +5,7 @@ import type { Disk } from '../../../src/env/disk.ts';
 import { BrokerIdTakenError } from '../../../src/kafka/zk/broker-store.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { Site } from '../../compat/comparison/files/site.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { Produce } from '../../support/kafka/pairs.ts';
 
@@ -69,11 +70,18 @@ it('a broker that leads a partition of a topic without an id does not choose bet
   await cluster.run(1, async () => {
     await cluster.createTopic('t', [[1]]);
     await cluster.until('it leads', async () => (await cluster.partitions('t'))[0]?.leader === 1);
+    const site = new Site(cluster, 't');
+    await site.write();
     await cluster.stop(1);
     const { disk } = cluster.host(1).restart();
-    // From when the log directory failed.
-    for (const logDir of ['/a', '/b']) disk.makeDirectory(`${logDir}/t-0`);
-    disk.open('/b/t-0/00000000000000000005.log', 'create').close();
+    const failed = disk.stat('/a/t-0') === undefined ? '/a' : '/b';
+    disk.makeDirectory(`${failed}/t-0`);
+    disk.open(`${failed}/t-0/00000000000000000005.log`, 'create').close();
     await assert.rejects(cluster.startBroker(1), /t-0 has a log in .* remove the one in the log directory/);
+    cluster.kill(1);
+    cluster.host(1).restart().disk.removeDirectory(`${failed}/t-0`);
+    await cluster.startBroker(1);
+    await site.write();
+    assert.deepEqual([site.acknowledged.length, await site.countUnreadable()], [2, 0]);
   });
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { checkTransactions } from '../../../src/cli/doctor/transactions.ts';
 import { waitingFindings } from '../../../src/cli/doctor/waiting-partitions.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { findWaitingPartitions } from '../../../src/clients/kafka/admin/waiting-partitions.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
@@ -363,3 +365,77 @@ it('a broker lowers the checkpointed recovery point of a truncated log before it
     await cluster.startBroker(3);
     assert.match(checkpoint(), /^ledger 0 0$/m);
   }));
+
+describe('a read_committed consumer', () => {
+  const SETTINGS = { 'transaction.state.log.num.partitions': '1', 'transaction.state.log.min.isr': '1' };
+
+  async function beginWith(cluster: ClusterSimulation, value: string) {
+    await cluster.createTopic('__transaction_state', [[1]]);
+    const producer = new Producer(cluster.sim.host('client').env, {
+      bootstrapServers,
+      transactionalId: 'pay',
+    });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.send({ ...LEDGER, value });
+    return producer;
+  }
+
+  async function read(
+    cluster: ClusterSimulation,
+    isolationLevel: 'read_committed' | 'read_uncommitted' = 'read_committed',
+  ) {
+    const options = { bootstrapServers: 'broker-1:9092', isolationLevel };
+    await using consumer = new Consumer(cluster.sim.host('client').env, options);
+    consumer.assign([LEDGER]);
+    consumer.seek(LEDGER, 0);
+    const values: string[] = [];
+    for (const endMs = cluster.sim.nowMs + 2000; cluster.sim.nowMs < endMs; )
+      for (const { value } of await consumer.poll({ timeoutMs: 1000 })) values.push(String(value));
+    return values;
+  }
+
+  it('continues without a committed transaction whose marker was lost, once that is aborted', () =>
+    new ClusterSimulation(1, SETTINGS).run(3, async (cluster) => {
+      await cluster.createTopic('ledger', [[3, 2]]);
+      await using producer = await beginWith(cluster, 'committed');
+      await cluster.stop(2);
+      await producer.commitTransaction();
+      assert.deepEqual(await read(cluster), ['committed']);
+      await cluster.stop(3);
+      await start(cluster, 2);
+      await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+      await admin.electLeaders('UNCLEAN', { partitions: [LEDGER] });
+      await send(cluster, 1);
+      assert.match(
+        (await checkTransactions(admin))[0]?.remedy ?? '',
+        /read_uncommitted.*even if it was committed/,
+      );
+      assert.deepEqual(await read(cluster, 'read_uncommitted'), ['committed', 'entry']);
+      const producers = (await admin.describeProducers([LEDGER])).get('ledger-0');
+      const open = producers?.find((one) => one.currentTransactionStartOffset === 0);
+      assert.ok(open);
+      await admin.abortTransaction({ ...LEDGER, ...open, coordinatorEpoch: 0 });
+      assert.deepEqual(await read(cluster), ['entry']);
+      assert.deepEqual(await checkTransactions(admin), []);
+    }));
+
+  it('gets no aborted records once the indexes of a partition without its .txnindex are deleted', () =>
+    new ClusterSimulation(1, SETTINGS).run(1, async (cluster) => {
+      await cluster.createTopic('ledger', [[1]], { 'segment.bytes': '100' });
+      await using producer = await beginWith(cluster, 'aborted');
+      await producer.abortTransaction();
+      await cluster.sim.advance(1000);
+      await send(cluster, 1);
+      const readWithout = async (suffix: string) => {
+        await cluster.stop(1);
+        const { disk } = cluster.host(1);
+        for (const name of disk.tree.list('/kafka/ledger-0'))
+          if (name.endsWith(suffix)) removeTree(disk, `/kafka/ledger-0/${name}`);
+        await start(cluster, 1);
+        return read(cluster);
+      };
+      assert.deepEqual(await readWithout('.txnindex'), ['aborted', 'entry']);
+      assert.deepEqual(await readWithout('.index'), ['entry']);
+    }));
+});

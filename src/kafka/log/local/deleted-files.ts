@@ -1,3 +1,4 @@
+import { INCOMPLETE_LOG_REMEDY } from '../../../base/log-directory-status.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { statAsync } from '../../../env/off-thread.ts';
 import { FileSuffix } from '../common/file-names.ts';
@@ -103,7 +104,7 @@ export class DeletedFiles {
   private rolledAway(segment: LogSegment): void {
     this.context.env.log.error(
       `${segment.path(FileSuffix.log)} was deleted while the broker was running, and its records will be missing after a restart. ` +
-        `To fetch them again, stop this broker and delete ${this.log.directory} while another replica leads`,
+        `To fetch them again: ${INCOMPLETE_LOG_REMEDY}`,
     );
   }
 

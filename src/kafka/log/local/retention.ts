@@ -59,7 +59,7 @@ export function futureTimestampWarning(
   return (
     `retention.ms cannot delete segment ${oldest.baseOffset} or any later one, because its timestamp ${timestamp} is in ` +
     'the future. Make producers send milliseconds, and set message.timestamp.after.max.ms to refuse such records. ' +
-    'To free the space, set retention.bytes or run streamkeeper topic trim'
+    'To free the space, set retention.bytes or run streamkeeper topic trim: both delete the oldest records, whatever their timestamps'
   );
 }
 

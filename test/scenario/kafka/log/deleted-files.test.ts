@@ -233,7 +233,7 @@ describe('the check for deleted files leaves a log directory online', () => {
       await bed.sim.advance(ROUND_MS);
       assert.match(
         bed.lines.join('\n'),
-        /0\.log was deleted .* delete \/data\/t-0 while another replica leads$/,
+        /0\.log was deleted .* lacks no segments, .* Keep the old directory/,
       );
     },
     'without the indexes of the active segment, which are written again': async (bed) => {
