@@ -95,6 +95,8 @@ export function describeFailure(error: unknown): string {
       ? `${error.message}: check the address, and that ZooKeeper runs there`
       : error.message;
   }
+  if (errorCodeText(error) === 'EACCES' && error.message.includes('cannot listen on'))
+    return `${error.message}: the system does not allow this port: choose another port`;
   const remedy = 'code' in error ? REMEDIES[String(error.code)] : undefined;
   return remedy === undefined ? (error.stack ?? error.message) : `${error.message}: ${remedy}`;
 }
