@@ -20,6 +20,10 @@ const resource = { type: v.picklist(['TOPIC', 'BROKER']), name: wireName };
 export const configCalls = {
   /** Lists overridden values first and defaults last. */
   configs: read(v.strictObject(resource)).gives<readonly ConfigRow[]>(),
+  /** Like a row's `fallback`, but also finds a topic's default that the broker has in minutes or hours. */
+  configDefault: read(v.strictObject({ ...resource, key: wireName })).gives<{
+    readonly value: string | null;
+  }>(),
   /** A null value resets the config. */
   setConfig: change(v.strictObject({ ...resource, key: wireName, value: v.nullable(wireText) })).gives(),
 };

@@ -34,7 +34,12 @@ export const topicsTour: Tour = {
     await retention.getByText('2 h 30 min 9000000').waitFor();
     for (const name of ['Empty', 'Delete']) await expectDestructive(page, name);
     await look('topic-config');
-    await fillDialog(retention, 'Use default');
+    await retention.getByRole('button', { name: 'Use default' }).click();
+    const reset = retention.getByRole('dialog');
+    await reset.getByText('New value: 7 days 604800000').waitFor();
+    await reset.getByText('will be permanently deleted').waitFor();
+    await reset.locator('[type=submit]').click();
+    await reset.waitFor({ state: 'detached' });
     await retention.getByText('7 days 604800000').waitFor();
 
     await fillDialog(page, 'Add partitions', { total: '3' });

@@ -94,6 +94,32 @@ test('overrides come first, with the values that would apply without them', asyn
   );
 });
 
+test('the announced default of a setting is the value that applies after its reset', async () => {
+  const topic = { type: 'TOPIC', name: 'defaults' } as const;
+  const broker = { type: 'BROKER', name: String((await admin.describeCluster()).brokers[0]?.id) } as const;
+  await caller.call('createTopic', { name: topic.name });
+  const waitForValue = async (key: string, value: string) => {
+    for (let tries = 0; tries < 200; tries++)
+      if ((await caller.call('configs', topic)).find(({ name }) => name === key)?.value === value) return;
+    assert.fail(`${key} is not ${value}`);
+  };
+  for (const [topicKey, value, expected] of [
+    ['retention.ms', '2592000000', '604800000'],
+    ['retention.bytes', '1000000000', '-1'],
+    ['cleanup.policy', 'compact', 'delete'],
+  ] as const)
+    for (const setting of [
+      { ...topic, key: topicKey },
+      { ...broker, key: `log.${topicKey}` },
+    ]) {
+      await caller.call('setConfig', { ...setting, value });
+      await waitForValue(topicKey, value);
+      assert.deepEqual(await caller.call('configDefault', setting), { value: expected });
+      await caller.call('setConfig', { ...setting, value: null });
+      await waitForValue(topicKey, expected);
+    }
+});
+
 test('failed operations give the reason', async () => {
   await caller.call('createTopic', { name: 'table', configs: [['cleanup.policy', 'compact']] });
   await assert.rejects(caller.call('emptyTopic', { name: 'table' }), {

@@ -28,6 +28,12 @@ const t = texts({
     'The override is removed, and the default applies again.',
     '将删除此处设置的值，恢复使用默认值。',
   ],
+  newValue: ['New value:', '新的值：'],
+  notReported: ['The broker reports no default value.', 'Broker 未提供默认值。'],
+  resetDeletes: [
+    'This setting decides which records are kept. Records that the new value does not keep will be permanently deleted.',
+    '此配置项决定保留哪些消息。不在新值保留范围内的消息将被永久删除。',
+  ],
   own: ['set here', '在此设置'],
   DYNAMIC_BROKER_CONFIG: ['broker', 'Broker'],
   DYNAMIC_DEFAULT_BROKER_CONFIG: ['all brokers', '所有 Broker'],
@@ -60,6 +66,31 @@ function Value({ name, value }: Pick<ConfigRow, 'name' | 'value'>) {
   );
 }
 
+/** The settings of topics and brokers by which retention or compaction deletes records. */
+const DELETES_RECORDS =
+  /^(log\.(cleaner\.)?)?((delete\.)?retention\.(ms|bytes)|cleanup\.policy|(min|max)\.compaction\.lag\.ms)$/;
+
+function ResetEffect({ type, name, setting }: Input<'configs'> & { setting: string }) {
+  const reading = useRead('configDefault', { type, name, key: setting });
+  return (
+    <>
+      <p>{t.resetText}</p>
+      <Loaded reading={reading}>
+        {({ value }) =>
+          value === null ? (
+            <p>{t.notReported}</p>
+          ) : (
+            <p>
+              {t.newValue} <Value name={setting} value={value} />
+            </p>
+          )
+        }
+      </Loaded>
+      {DELETES_RECORDS.test(setting) && <p class="notice warn">{t.resetDeletes}</p>}
+    </>
+  );
+}
+
 /** Shows and edits the configuration of a topic or broker. For a broker, `name` is its id. */
 export function Configs({ type, name }: Input<'configs'>) {
   const reading = useRead('configs', { type, name }, { everyMs: 5000 });
@@ -75,9 +106,7 @@ export function Configs({ type, name }: Input<'configs'>) {
           verb={t.reset}
           onSubmit={() => set(row.name, null)}
         >
-          <p>
-            {t.resetText} {row.fallback !== null && <Value name={row.name} value={row.fallback} />}
-          </p>
+          <ResetEffect type={type} name={name} setting={row.name} />
         </ChangeButton>
       )}
       <ChangeButton

@@ -1,7 +1,15 @@
+import { unitMsOf } from '../../../base/config-units.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
 import { byText } from '../../api/lists.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
+
+/** The broker keys that DescribeConfigs omits from the synonyms of a topic's key. */
+const OMITTED_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['retention.ms', ['log.retention.minutes', 'log.retention.hours']],
+  ['segment.ms', ['log.roll.hours']],
+  ['segment.jitter.ms', ['log.roll.jitter.hours']],
+]);
 
 export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof configCalls> {
   return {
@@ -12,6 +20,27 @@ export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof 
       return (found?.entries ?? [])
         .map((entry) => rowOf(entry, `DYNAMIC_${resource.type}_CONFIG`))
         .sort((a, b) => rank(a) - rank(b) || byText(a.name, b.name));
+    },
+    async configDefault({ key, ...resource }, signal) {
+      const admin = clusters.admin();
+      const describe = async (
+        of: typeof resource,
+        keys: readonly string[],
+      ): Promise<readonly ConfigEntry[]> => {
+        const [found] = (
+          await admin.describeConfigs([{ ...of, keys }], { includeSynonyms: true, signal })
+        ).values();
+        return found?.entries ?? [];
+      };
+      const [entry] = await describe(resource, [key]);
+      const value = entry === undefined ? null : rowOf(entry, `DYNAMIC_${resource.type}_CONFIG`).fallback;
+      const omitted = OMITTED_SYNONYMS.get(key);
+      if (value !== null || omitted === undefined) return { value };
+      const [broker] = (await admin.describeCluster({ signal })).brokers;
+      if (broker === undefined) return { value };
+      return {
+        value: inheritedValue(key, await describe({ type: 'BROKER', name: String(broker.id) }, omitted)),
+      };
     },
     async setConfig({ key: name, value, ...resource }, signal) {
       const changes = [
@@ -25,9 +54,27 @@ export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof 
   };
 }
 
+/** The value that `key` takes from its synonyms, in its own unit. The synonym with the smallest unit applies. */
+function inheritedValue(
+  key: string,
+  synonyms: readonly Pick<ConfigEntry, 'name' | 'value'>[],
+): string | null {
+  const unitOf = (name: string): number => unitMsOf(name) ?? 1;
+  const [first] = synonyms
+    .filter(({ value }) => value !== null)
+    .sort((a, b) => unitOf(a.name) - unitOf(b.name));
+  if (first === undefined) return null;
+  const factor = unitOf(first.name) / unitOf(key);
+  // A negative duration means no limit.
+  return factor === 1 ? first.value : String(Math.max(-1, Number(first.value) * factor));
+}
+
 function rowOf(entry: ConfigEntry, ownSource: string): ConfigRow {
   const { name, value, source, isSensitive, isReadOnly, synonyms } = entry;
-  const fallback = synonyms.find((synonym) => synonym.source !== ownSource)?.value ?? null;
+  const fallback = inheritedValue(
+    name,
+    synonyms.filter((synonym) => synonym.source !== ownSource),
+  );
   // Strip tags, because Apache's brokers return documentation as HTML.
   const documentation = entry.documentation?.replace(/<\/?[a-z][^<>]*>/g, '').slice(0, 2000) ?? null;
   return {

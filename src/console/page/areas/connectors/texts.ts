@@ -54,8 +54,8 @@ export const t = texts({
   ],
   resetOffsets: ['Reset offsets', '重置偏移量'],
   resetWarning: [
-    'All offsets are deleted. When the connector resumes, it starts from the beginning and can write records again.',
-    '所有偏移量将被删除。连接器恢复后会从头开始，可能重复写入消息。',
+    'All offsets are deleted. When the connector resumes, it starts from the beginning and can write records again. A database source can miss changes that it has not read yet, such as deletes.',
+    '所有偏移量将被删除。连接器恢复后会从头开始，可能重复写入消息。数据库源连接器可能遗漏尚未读取的变更，例如删除。',
   ],
   stopFirst: ['Stop the connector to reset its offsets.', '停止连接器后才能重置偏移量。'],
   create: ['Create connector', '创建连接器'],

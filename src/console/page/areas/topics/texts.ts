@@ -97,8 +97,8 @@ export const t = texts({
     (name: string) => `${name} 的所有消息将被永久删除。主题、配置和消费组偏移量会保留。`,
   ],
   emptyCompacted: [
-    'Records cannot be deleted from a topic that is only compacted. Set cleanup.policy to compact,delete first.',
-    'Broker 不会删除仅压实主题的消息。请先将 cleanup.policy 设为 compact,delete。',
+    'Records cannot be deleted from a topic that is only compacted. Set cleanup.policy to compact,delete first, and back afterwards, or retention.ms and retention.bytes will delete later records too.',
+    'Broker 不会删除仅压实主题的消息。请先将 cleanup.policy 设为 compact,delete，清空后再改回，否则之后的消息也会按 retention.ms 和 retention.bytes 被删除。',
   ],
   delete: ['Delete', '删除'],
   deleteText: [
