@@ -276,6 +276,6 @@ function convert(bytes: Buffer, from: Schema, to: Schema): Buffer {
 
 function withRemedy(error: unknown, subject: string): unknown {
   if (!(error instanceof SchemaRegistryError) || error.code !== 'INCOMPATIBLE') return error;
-  const remedy = `The subject ${subject} has the schemas of the application's state: make the change compatible, or run "streamkeeper streams reset" with --schema-registry, and delete the subject if it remains`;
+  const remedy = `The subject ${subject} has the schemas of the application's state: make the change compatible, or run "streamkeeper streams reset" with --schema-registry, and delete the subject if it remains. A reset rebuilds all state from only the input that is still retained, and writes its output again`;
   return new SchemaRegistryError(error.code, `${error.message}. ${remedy}`, error.status, error.errorCode);
 }

@@ -186,7 +186,7 @@ export function planMode(
     modeOf(state, subject) !== mode &&
     [...state.subjects.keys()].some(isInUse)
   )
-    throw notPermitted('Cannot import since found existing subjects: delete them, or add ?force=true');
+    throw notPermitted('Cannot import since found existing subjects: add ?force=true, which keeps them');
   return { records: [subjectRecord('MODE', subject, { mode })], result: { mode } };
 }
 

@@ -9,7 +9,7 @@ import type {
   MemberAssignment,
   MemberSubscription,
 } from '../../clients/kafka/consumer/assignors/assignor.ts';
-import { StreamsError } from '../core/errors.ts';
+import { GROWN_INPUT_REMEDY, StreamsError } from '../core/errors.ts';
 import { balance, type Candidate, type TaskToPlace } from './balance.ts';
 import type { Layout } from './layout.ts';
 
@@ -160,7 +160,7 @@ export class TaskAssignor implements Assignor {
     for (const topic of subtopologies.flatMap(({ isFixed, sources }) => (isFixed ? sources : []))) {
       const [before, now] = [partitions.get(topic) ?? 0, topics.get(topic)?.length ?? 0];
       if (now <= before) continue;
-      return `topic ${topic} has grown from ${before} to ${now} partitions, so its keys no longer match the stores and joins: reset the application, or use a new applicationId`;
+      return `topic ${topic} has grown from ${before} to ${now} partitions, so its keys no longer match the stores and joins. ${GROWN_INPUT_REMEDY}`;
     }
     return undefined;
   }

@@ -2,7 +2,7 @@
 
 import { errorMessage } from '../../base/error-message.ts';
 import { partitionOfKey } from '../../clients/kafka/producer/partitioners.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 import { partitionBytesAs } from '../core/key-partitions.ts';
 import { type KeyedTopic, topicName } from '../core/model.ts';
 import type { SerdeUse } from '../core/serde-uses.ts';
@@ -41,7 +41,7 @@ export async function refuseOtherFormat(
     const problem = `has ${part}s in the format ${before}, but the serde reads ${now}`;
     if (both.every((one) => TEXT_FORMATS.includes(one)))
       deployment.access.env.log.warn(
-        `${use.topic} ${problem}. JSON puts strings in quotes: unless the ${part}s keep their bytes, reset the application`,
+        `${use.topic} ${problem}. JSON puts strings in quotes: unless the ${part}s keep their bytes, undo the change or reset the application. ${RESET_EFFECT}`,
       );
     else refuse(deployment, use, problem);
   }
@@ -145,7 +145,7 @@ function areInPlace(
 
 function warnOfExemption({ access }: Deployment, { topic }: SerdeUse, { partitionedBy }: Encoding): void {
   access.env.log.warn(
-    `an earlier release has put the keys of ${topic} in other partitions than those of ${partitionedBy}. They stay there, so joins miss matches: reset the application`,
+    `an earlier release has put the keys of ${topic} in other partitions than those of ${partitionedBy}. They stay there, so joins miss matches: reset the application. ${RESET_EFFECT}`,
   );
 }
 
@@ -160,5 +160,5 @@ function refuse(
       ? 'run the previous version until it has caught up, or reset the application'
       : 'undo the change, or reset the application. To start anyway, list the topic in ignoredChangelogs';
   if (ignoredChangelogs.includes(topic)) access.env.log.warn(`${topic} ${problem}`);
-  else throw new StreamsError('INVALID_TOPOLOGY', `${topic} ${problem}: ${remedy}`);
+  else throw new StreamsError('INVALID_TOPOLOGY', `${topic} ${problem}: ${remedy}. ${RESET_EFFECT}`);
 }

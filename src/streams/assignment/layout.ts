@@ -1,4 +1,4 @@
-import { StreamsError } from '../core/errors.ts';
+import { GROWN_INPUT_REMEDY, StreamsError } from '../core/errors.ts';
 import { type Subtopology, type TopologyModel, topicName } from '../core/model.ts';
 import { changelogTopic } from '../core/store.ts';
 
@@ -70,7 +70,7 @@ export function layoutOf(
     const actual = existing.get(topic) ?? count;
     if (actual === count) continue;
     throw invalid(
-      `the internal topic ${topic} has ${actual} partitions, but the topology needs ${count}: an input topic or the topology has changed. Reset the application, or use a new applicationId`,
+      `the internal topic ${topic} has ${actual} partitions, but the topology needs ${count}: an input topic or the topology has changed. ${GROWN_INPUT_REMEDY}`,
     );
   }
   return { subtopologies, partitions };

@@ -96,6 +96,6 @@ export function decodeManifest(applicationId: string, text: string): Manifest {
     return manifest;
   throw new StreamsError(
     'INVALID_STATE',
-    `the last record of ${manifestTopic(applicationId)} is not a manifest of version 1: use the release that wrote it, or delete the topic`,
+    `the last record of ${manifestTopic(applicationId)} is not a manifest of version 1: use the release that wrote it, or delete the topic, after which the next start cannot detect changed kinds of stores or windows`,
   );
 }

@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
 import { isKafkaError, isRetriable } from '../../clients/kafka/common/kafka-error.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 import { guessInternalTopics } from './application-topics.ts';
 import { type Access, firstRecord } from './first-record.ts';
 import type { Layout, SubtopologyLayout } from './layout.ts';
@@ -72,7 +72,7 @@ async function refuseMisread(deployment: Deployment): Promise<void> {
     )
       throw new StreamsError(
         'INVALID_TOPOLOGY',
-        `${store} is ${describe(topic)}, but ${name} has the state of ${describe(before)}: undo the change, or reset the application. To start the store empty, rename it and list its old and new changelog in ignoredChangelogs`,
+        `${store} is ${describe(topic)}, but ${name} has the state of ${describe(before)}: undo the change, or reset the application. To start the store empty, rename it and list its old and new changelog in ignoredChangelogs. ${RESET_EFFECT}`,
       );
     if (before.unused === true)
       access.env.log.warn(
@@ -132,6 +132,6 @@ async function refuseLost({
   if (error !== undefined) throw error;
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `the application has processed input, but the changelog ${lost.join(', ')} does not exist, so its store would lack that input: reset the application. If the store is new and may start empty, list the topic in ignoredChangelogs`,
+    `the application has processed input, but the changelog ${lost.join(', ')} does not exist, so its store would lack that input: reset the application. If the store is new and may start empty, list the topic in ignoredChangelogs. ${RESET_EFFECT}`,
   );
 }

@@ -8,7 +8,7 @@ export interface Processor<K = unknown, V = unknown> {
   close?(): void;
 }
 
-export type DropReason = 'late' | 'nullKey' | 'nullValue' | 'outOfOrder';
+export type DropReason = 'late' | 'nullKey' | 'nullValue' | 'outOfOrder' | 'staleResponse';
 
 export type PunctuationType = 'streamTime' | 'wallClock';
 

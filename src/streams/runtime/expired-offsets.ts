@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isMissing } from '../../clients/kafka/admin/find-groups.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Inspection, InternalTopicOptions } from '../assignment/internal-topics.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 import type { ChangelogReader } from '../restore/changelog-reader.ts';
 
 /**
@@ -52,6 +52,6 @@ export async function refuseExpiredOffsets(
   if (found === undefined || !(await isGroupMissing())) return;
   throw new StreamsError(
     'INVALID_STATE',
-    `the changelog ${found} has state, but the offsets of group ${applicationId} have expired or were deleted, so the stores would include their input twice: run "streamkeeper streams reset ${applicationId} --force", or set the group's offsets to where it stopped. To accept the duplicates, list the topic in ignoredChangelogs`,
+    `the changelog ${found} has state, but the offsets of group ${applicationId} have expired or were deleted, so the stores would include their input twice: set the group's offsets to where it stopped, or run "streamkeeper streams reset ${applicationId} --force". To accept the duplicates, list the topic in ignoredChangelogs. ${RESET_EFFECT}`,
   );
 }

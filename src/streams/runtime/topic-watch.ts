@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Timer, Timers } from '../../env/timers.ts';
 import type { PreparedTopics } from '../assignment/internal-topics.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 
 const CHECK_INTERVAL_MS = 30_000;
 
@@ -31,7 +31,7 @@ export function watchTopics(
     const confirmed = gone.filter((name) => suspects.includes(name));
     suspects = gone;
     if (confirmed.length === 0) return;
-    const message = `the topic ${confirmed.join(', ')} was deleted or recreated while the application was running: create a missing input and restart, or reset the application if it is an internal topic`;
+    const message = `the topic ${confirmed.join(', ')} was deleted or recreated while the application was running: create a missing input and restart, or reset the application if it is an internal topic. ${RESET_EFFECT}`;
     throw new StreamsError('INVALID_TOPOLOGY', message);
   };
   return timers.every(CHECK_INTERVAL_MS, () => void (isChecking || check().catch(fail)), {

@@ -1,5 +1,5 @@
 import type { DatabaseDirectory, SortedDatabase } from '../../env/sorted-database.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 import type { ByteStore } from '../core/store.ts';
 import { DiskBytes } from './disk-bytes.ts';
 import type { ChangelogOffsets, Storage, TaskStorage } from './storage.ts';
@@ -21,7 +21,7 @@ function readCheckpoint(task: string, database: SortedDatabase): Checkpoint {
   if (bytes === undefined) return { format: FORMAT, stores: [], kinds: [], offsets: [] };
   const checkpoint = JSON.parse(bytes.toString()) as Checkpoint;
   if (checkpoint.format === FORMAT) return checkpoint;
-  const message = `the state of task ${task} has the unknown format ${checkpoint.format}; delete the state directory to restore it from the changelogs`;
+  const message = `the state of task ${task} has the unknown format ${checkpoint.format}; use the release that wrote it, or delete the state directory to restore it from the changelogs, which loses stores with logged: false`;
   throw new StreamsError('INVALID_STATE', message);
 }
 
@@ -65,7 +65,7 @@ class DiskTaskStorage implements TaskStorage {
     if (stored !== kind)
       throw new StreamsError(
         'INVALID_TOPOLOGY',
-        `the store ${store} is a ${kind} store, but task ${this.#task} has the state of a ${stored} store with that name: rename the store, or reset the application and delete its state directories`,
+        `the store ${store} is a ${kind} store, but task ${this.#task} has the state of a ${stored} store with that name: undo the change, rename the store to start it empty, or reset the application and delete its state directories. ${RESET_EFFECT}`,
       );
     const bytes =
       this.#stores.get(store) ?? new DiskBytes(this.#openDatabase, this.#names.indexOf(store) + 1);

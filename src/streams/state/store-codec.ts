@@ -7,7 +7,7 @@ import {
   type SerdeContext,
   stringSerde,
 } from '../../clients/kafka/common/serde.ts';
-import { StreamsError } from '../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../core/errors.ts';
 import type { StoreContext } from '../core/store.ts';
 import { isJson, lossless, losslessParser } from './lossless-json.ts';
 import type { KeyRange, StoreOptions, Timestamped } from './store-types.ts';
@@ -146,7 +146,7 @@ export class StoreCodec<K, V> {
   /** The length of the inner key in a changelog key that ends with `suffix` bytes of times. */
   innerLength(changelogKey: Buffer, suffix: number): number {
     if (changelogKey.length >= suffix) return changelogKey.length - suffix;
-    const message = `the changelog ${this.#keyContext.topic} has a key of ${changelogKey.length} bytes, so it was written by another kind of store; rename the store or reset the application`;
+    const message = `the changelog ${this.#keyContext.topic} has a key of ${changelogKey.length} bytes, so it was written by another kind of store; undo the change, rename the store to start it empty, or reset the application. ${RESET_EFFECT}`;
     throw new StreamsError('INVALID_STATE', message);
   }
 }

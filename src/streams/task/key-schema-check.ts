@@ -1,4 +1,5 @@
 import { placeOf } from '../../clients/kafka/handlers/dead-letter.ts';
+import { RESET_EFFECT } from '../core/errors.ts';
 import { partitionBytesAs } from '../core/key-partitions.ts';
 import type { SourceNode } from '../core/model.ts';
 import type { InputRecord } from '../core/record.ts';
@@ -27,7 +28,7 @@ export function keySchemaCheck(options: TaskOptions, { keys }: SourceNode): KeyS
     const expected = partitionBytes?.(key, bytes) ?? bytes;
     if (bytes.subarray(0, PREFIX_BYTES).equals(expected.subarray(0, PREFIX_BYTES))) return;
     options.warn?.(
-      'a key has another schema id than the one that decides partitions, so joins, aggregations and queries can miss it: use one key schema and register it before the start, or repartition() the stream and reset the application',
+      `a key has another schema id than the one that decides partitions, so joins, aggregations and queries can miss it: use one key schema and register it before the start, or repartition() the stream and reset the application. ${RESET_EFFECT}`,
       { record: placeOf(input), schemaId, partitionedBy: reference.topic },
     );
   };

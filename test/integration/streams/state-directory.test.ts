@@ -69,6 +69,9 @@ it('an application resumes from its state directory, unless the topics there are
   assert.deepEqual(await runOnce('e'), [1n, 0, 'e', 0]);
   assert.match(warnings.join(), /offset 4 of names-0 no longer exists/);
   assert.match(warnings.join(), /the local state of task 0_0 belongs to other changelogs/);
+
+  rmSync(stateDirectory, { recursive: true });
+  assert.deepEqual(await runOnce('f'), [2n, 0, 'e,f', 0], 'a deleted state directory is restored');
 });
 
 it('a stored global table finds its keys after a change of their schema', async (t) => {

@@ -4,6 +4,7 @@ import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Streams, topic, topology } from '../../../src/streams/index.ts';
 import { recordedLog } from '../../support/recorded-log.ts';
 import { CONNECTION, withBroker } from '../../support/streams/one-broker.ts';
+import { runGroupReset } from '../../support/streams/reset.ts';
 
 for (const [subject, isRekeyed, isDefault, count] of [
   ['a rekeyed stream and a table of another partitioner', true, false, 1],
@@ -130,3 +131,63 @@ for (const [policy, options, count] of [
       assert.equal(infos.filter((line) => line.includes('offset 0 is not in the log')).length, 3);
     },
   );
+
+withBroker(
+  'a group that has skipped records reads them only after the advised reset',
+  async ({ env, admin, producer }) => {
+    await admin.createTopics([{ name: 'a' }]);
+    const send = (...values: string[]) => producer.sendMany(values.map((value) => ({ topic: 'a', value })));
+    const warnings: string[] = [];
+    const read = async (options = {}) => {
+      await using consumer = new Consumer(
+        { ...env, log: recordedLog(warnings) },
+        { ...CONNECTION, groupId: 'g', ...options },
+      );
+      consumer.subscribe('a');
+      return (await consumer.poll({ timeoutMs: 2000 })).map(({ value }) => String(value));
+    };
+    const readSkipped = async (warning: RegExp) => {
+      assert.deepEqual(await read(), []);
+      assert.match(warnings.splice(0).join(), warning);
+      assert.deepEqual(await read({ autoOffsetReset: 'earliest' }), []);
+      await runGroupReset(env, 'g', { topic: ['a'], to: 'earliest' });
+      return read();
+    };
+    await send('first');
+    assert.deepEqual(await readSkipped(/no committed offset.*group reset/), ['first']);
+    await send('deleted', 'retained');
+    await admin.deleteRecords([{ topic: 'a', partition: 0, beforeOffset: 2 }]);
+    assert.deepEqual(await readSkipped(/not in the log.*group reset/), ['retained']);
+  },
+);
+
+withBroker(
+  'a foreign-key join counts an outdated response without a warning',
+  async ({ env, admin, producer }) => {
+    await admin.createTopics([{ name: 'left' }, { name: 'right' }]);
+    await producer.sendMany(['a', 'b'].map((key) => ({ topic: 'right', key, value: key.toUpperCase() })));
+    await producer.sendMany(['a', 'b'].map((value) => ({ topic: 'left', key: 'k', value })));
+    const of = (name: string) => topic(name, { key: text, value: text });
+    const joined: unknown[] = [];
+    const joining = topology((from) => {
+      from
+        .table(of('left'))
+        .join(from.table(of('right')), (_: string, right: string) => right, {
+          foreignKey: ({ value }) => value,
+        })
+        .toStream()
+        .forEach(({ value }) => void joined.push(value));
+    });
+    const warnings: string[] = [];
+    const app = new Streams({ ...env, log: recordedLog(warnings) }, joining, {
+      ...CONNECTION,
+      applicationId: 'app',
+      cacheEntries: 0,
+    });
+    const running = app.run();
+    await app.caughtUp();
+    assert.deepEqual([joined, app.metrics().outOfOrder, warnings], [['B'], 1, []]);
+    await app.stop();
+    await running;
+  },
+);

@@ -12,6 +12,7 @@ import {
   tumbling,
 } from '../../../src/streams/index.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+import { runStreamsReset } from '../../support/streams/reset.ts';
 
 const APP = { ...CONNECTION, applicationId: 'app' };
 const clicks = topic('clicks', { key: text, value: text });
@@ -202,6 +203,10 @@ describe('input that is not counted', () => {
     assert.equal(count(/^a record has a future timestamp.*maxFutureMs.*clicks-0/), 1);
     assert.equal(count(/^dropped a late record, because a record with a future timestamp/), 10);
     assert.equal(count(/key is null/), 1);
+
+    await runStreamsReset(setup);
+    const { counted } = await start(setup.env, views, { maxFutureMs: 60_000, onError: 'skip' }).finish();
+    assert.equal(counted, 30, 'the advised remedy recovers the late records');
   });
 
   withBroker('is only the future record with maxFutureMs', async (setup) => {

@@ -5,7 +5,8 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import { readManifest } from '../../../src/streams/assignment/manifest-topic.ts';
 import { hopping, Streams, type Topology, topic, topology, tumbling } from '../../../src/streams/index.ts';
-import { CONNECTION, withBroker } from '../../support/streams/one-broker.ts';
+import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+import { runGroupReset, runStreamsReset } from '../../support/streams/reset.ts';
 
 const APP = { ...CONNECTION, applicationId: 'app', heartbeatIntervalMs: 200, sessionTimeoutMs: 6000 };
 const MANIFEST = 'app-streamkeeper-manifest';
@@ -18,15 +19,15 @@ const counting = (...names: string[]) =>
 const windowed = (windows: ReturnType<typeof tumbling>) =>
   topology((from) => void from.stream(strings('a')).groupByKey().windowedBy(windows).count({ name: 'a' }));
 
-async function start<T>(env: Env, version: Topology<T>) {
-  const app = new Streams(env, version, APP);
+async function start<T>(env: Env, version: Topology<T>, options = {}) {
+  const app = new Streams(env, version, { ...APP, ...options });
   const running = app.run();
   await Promise.race([running, app.caughtUp().catch(() => running)]);
   return () => app.stop().then(() => running);
 }
 
-async function runOnce<T>(env: Env, version: Topology<T>) {
-  await (await start(env, version))();
+async function runOnce<T>(env: Env, version: Topology<T>, options = {}) {
+  await (await start(env, version, options))();
 }
 
 describe('a changed topology', () => {
@@ -155,10 +156,107 @@ describe('a changed topology', () => {
       },
     );
 
-  withBroker('is refused if the manifest has an unknown format', async ({ env, admin, producer }) => {
-    await admin.createTopics([{ name: 'a' }, { name: MANIFEST }]);
-    await producer.send({ topic: MANIFEST, key: 'manifest', value: '{"version":2}' });
-    await assert.rejects(runOnce(env, counting('a')), /not a manifest of version 1/);
+  withBroker(
+    'is refused if the manifest has an unknown format',
+    async ({ cluster, env, admin, producer }) => {
+      await admin.createTopics([{ name: 'a' }, { name: MANIFEST }]);
+      await producer.send({ topic: MANIFEST, key: 'manifest', value: '{"version":2}' });
+      await assert.rejects(runOnce(env, counting('a')), /not a manifest of version 1/);
+      await admin.deleteTopics([MANIFEST]);
+      await cluster.sim.advance(300);
+      await runOnce(env, counting('a'));
+    },
+  );
+});
+
+describe('the remedy for a refused start', () => {
+  /** Runs a count of topic `a`, and returns its results in ascending order. */
+  async function count(
+    env: Env,
+    { name = 'n', repartitions = false, ignoredChangelogs = [] as string[] } = {},
+  ) {
+    const counts: number[] = [];
+    const version = topology((from) => {
+      const input = from.stream(strings('a'));
+      const grouped = repartitions ? input.repartition({ name: 'r' }).groupByKey() : input.groupByKey();
+      grouped
+        .count({ name })
+        .toStream()
+        .forEach(({ value }) => void counts.push(Number(value)));
+    });
+    await runOnce(env, version, { ignoredChangelogs });
+    return counts.sort();
+  }
+
+  /** Starts with four records, of which three are counted. */
+  const afterThreeOfFour = (name: string, body: (setup: OneBroker) => Promise<void>) =>
+    withBroker(name, async (setup) => {
+      await setup.admin.createTopics([{ name: 'a' }]);
+      await setup.producer.sendMany(Array(3).fill(RECORD));
+      assert.deepEqual(await count(setup.env), [3]);
+      await setup.producer.send(RECORD);
+      await body(setup);
+    });
+
+  afterThreeOfFour('with expired offsets counts twice only with ignoredChangelogs', async (setup) => {
+    const { env, admin } = setup;
+    const expire = async () => {
+      await admin.deleteGroups(['app']);
+      await assert.rejects(count(env), /set the group's offsets.*reset app --force.*accept the duplicates/);
+    };
+    await expire();
+    await runGroupReset(env, 'app', { topic: ['a'], to: '3' });
+    assert.deepEqual(await count(env), [4]);
+    await expire();
+    assert.deepEqual(await count(env, { ignoredChangelogs: ['app-n-changelog'] }), [8]);
+    await expire();
+    await runStreamsReset(setup, { force: true });
+    assert.deepEqual(await count(env), [4]);
+  });
+
+  afterThreeOfFour('with a lost changelog counts only the retained input', async (setup) => {
+    const { cluster, env, admin } = setup;
+    await admin.deleteRecords([{ topic: 'a', partition: 0, beforeOffset: 2 }]);
+    await admin.deleteTopics(['app-n-changelog']);
+    await cluster.sim.advance(300);
+    await assert.rejects(count(env), /reset the application.*only the input that is still retained/);
+    await runStreamsReset(setup);
+    assert.deepEqual(await count(env), [2]);
+  });
+
+  afterThreeOfFour('with a renamed store starts it empty', async ({ cluster, env, admin }) => {
+    await assert.rejects(count(env, { name: 'm' }), /If the state is not needed, delete the topic/);
+    await admin.deleteTopics(['app-n-changelog']);
+    await cluster.sim.advance(300);
+    await assert.rejects(count(env, { name: 'm' }), /may start empty, list the topic in ignoredChangelogs/);
+    assert.deepEqual(await count(env, { name: 'm', ignoredChangelogs: ['app-m-changelog'] }), [1]);
+  });
+
+  withBroker('with another kind of store starts it empty, or rebuilds it', async (setup) => {
+    const { env, admin, producer } = setup;
+    await admin.createTopics([{ name: 'a' }]);
+    await producer.send(RECORD);
+    await runOnce(env, windowed(tumbling({ sizeMs: 1000 })));
+    await producer.send(RECORD);
+    await assert.rejects(
+      count(env, { name: 'a' }),
+      /reset the application. To start the store empty, rename/,
+    );
+    assert.deepEqual(await count(env, { ignoredChangelogs: ['app-a-changelog', 'app-n-changelog'] }), [1]);
+    await runStreamsReset(setup);
+    assert.deepEqual(await count(env, { name: 'a' }), [2]);
+  });
+
+  afterThreeOfFour('with a grown input needs repartition() to count a key in one place', async (setup) => {
+    const { cluster, env, admin } = setup;
+    await admin.createPartitions([{ topic: 'a', totalCount: 2 }]);
+    await cluster.sim.advance(300);
+    await new Producer(env, CONNECTION).send({ ...RECORD, partition: 1 });
+    await assert.rejects(count(env), /repartition\(\) that input.*Then reset the application/);
+    await runStreamsReset(setup);
+    assert.deepEqual(await count(env), [1, 4]);
+    await runStreamsReset(setup);
+    assert.equal((await count(env, { repartitions: true })).at(-1), 5);
   });
 });
 

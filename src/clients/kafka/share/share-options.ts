@@ -87,7 +87,7 @@ export const SHARE_CONSUMER_OPTIONS: OptionNames<ShareConsumerOptions> = {
 };
 
 export const START_SETTING = 'share.auto.offset.reset';
-export const START_REMEDY: string = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest)`;
+export const START_REMEDY: string = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest), which also repeats the records that it has acknowledged`;
 /** The warning for `autoOffsetReset`, which users of `Consumer` tend to try first. */
 export const NO_AUTO_OFFSET_RESET: string = `a share consumer has no option autoOffsetReset: ${START_REMEDY}`;
 

@@ -209,7 +209,7 @@ export class PartitionFetchers {
       if (settings.isDefaultReset)
         warnOnce(
           env.log,
-          `an offset is not in the log of ${owned.topic}, so the consumer skips to the end: set autoOffsetReset to 'smallest' to read the remaining records, or to 'largest' to accept this`,
+          `an offset is not in the log of ${owned.topic}, so the consumer skips to the end: set autoOffsetReset to 'smallest' to read the remaining records, or to 'largest' to accept this. Once the group has committed, the option does not move it back`,
         );
       env.log.info(
         `offset ${owned.fetchOffset} is not in the log of ${owned.topic}-${owned.partition}, usually because records were deleted before they were read: skipping to the position that autoOffsetReset selects`,

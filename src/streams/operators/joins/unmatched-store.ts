@@ -3,7 +3,7 @@
 //   value: 1, count (4), then for each record: size (4), 1 for left or 0 for right, its value
 
 import type { Serde, SerdeContext } from '../../../clients/kafka/common/serde.ts';
-import { StreamsError } from '../../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../../core/errors.ts';
 import { NO_HEADERS } from '../../core/record.ts';
 import {
   type ByteEntry,
@@ -159,7 +159,7 @@ export class UnmatchedStore implements StateStore {
   #corrupt(): StreamsError {
     return new StreamsError(
       'INVALID_STATE',
-      `${this.#context.topic} has a record that no left or outer join wrote: rename the join's store, or reset the application`,
+      `${this.#context.topic} has a record that no left or outer join wrote: rename the join's store to start it empty, or reset the application. ${RESET_EFFECT}`,
     );
   }
 }

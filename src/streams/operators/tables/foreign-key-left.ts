@@ -102,12 +102,12 @@ export class LeftSide {
         // A response without a right row would have deleted the result, and an inner join gets none for the newer
         // left value. Kafka Streams 3.9 (ResponseJoinProcessorSupplier) keeps the old result.
         const deletes = !isLeftJoin && rightValue === null;
-        if (!deletes && (isReplaced || state.repeated.has(id))) return context.drop(record, 'outOfOrder');
+        if (!deletes && (isReplaced || state.repeated.has(id))) return context.drop(record, 'staleResponse');
         const to = this.#foreignKey(key, leftValue);
         if (to === null && !isLeftJoin)
           return deletes
             ? context.forward({ key, value: null, timestamp, headers })
-            : context.drop(record, 'outOfOrder');
+            : context.drop(record, 'staleResponse');
         if (state.repeated.has(id)) return;
         state.repeated.add(id);
         this.#send(state, record, to, SUBSCRIBE_AND_RESPOND, current);

@@ -1,7 +1,7 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../base/byte-writer.ts';
 import { writeInt64 } from '../../../base/int64.ts';
-import { StreamsError } from '../../core/errors.ts';
+import { RESET_EFFECT, StreamsError } from '../../core/errors.ts';
 import { type Header, NO_HEADERS, type SourcePosition, type StreamRecord } from '../../core/record.ts';
 import { type ChangelogRecord, readOrSkip, type StateStore, type StoreContext } from '../../core/store.ts';
 import { readTime, StoreCodec } from '../../state/store-codec.ts';
@@ -124,7 +124,7 @@ export class SuppressBuffer implements StateStore {
       if (version !== 3) {
         throw new StreamsError(
           'INVALID_STATE',
-          'the record is not from a suppress buffer in the format of Kafka Streams 2.6 and later: rename the operator or reset the application',
+          `the record is not from a suppress buffer in the format of Kafka Streams 2.6 and later: rename the operator, which loses its buffered results, or reset the application. ${RESET_EFFECT}`,
         );
       }
       // A malformed record must fail the restore, not a later eviction.

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { runShareScenario, TOPIC, take, type World } from '../../../support/kafka/share-consumer-world.ts';
+import { runGroupReset } from '../../../support/streams/reset.ts';
 
 /** The times of the requests of one type. With an error code, partition 0 fails with it. */
 function watch({ cluster, sim }: World, key: number, errorCode?: number): number[] {
@@ -182,7 +183,7 @@ describe('a new share group', () => {
   ] as const) {
     it(`logs ${count} warnings with ${start} and ${records} existing records`, async () => {
       await runShareScenario(
-        async ({ append, member, warnings }) => {
+        async ({ sim, append, member, warnings }) => {
           await append(0, records);
           for (const _ of ['first', 'restarted']) {
             await using consumer = member();
@@ -191,6 +192,13 @@ describe('a new share group', () => {
           assert.equal(warnings.length, count);
           for (const text of warnings)
             assert.match(text, /workers starts at the end of topic jobs.*share.auto.offset.reset/);
+          if (records === 0) return;
+          // The advised reset delivers skipped and acknowledged records alike.
+          await runGroupReset(sim.host('admin').env, 'workers', { to: 'earliest' });
+          assert.deepEqual(
+            (await take(member())).map(({ value }) => value),
+            ['0:0', '0:1'],
+          );
         },
         { partitions: 2, settings: { 'streamkeeper.share.auto.offset.reset': start } },
       );

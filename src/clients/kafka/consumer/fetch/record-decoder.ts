@@ -129,7 +129,7 @@ export class RecordDecoder<R> {
         this.source,
         new KafkaError(
           'CORRUPT_MESSAGE',
-          `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past it to continue`,
+          `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past its batch to continue without that batch's records`,
           { cause: error },
         ),
       );

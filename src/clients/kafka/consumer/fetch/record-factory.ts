@@ -86,7 +86,7 @@ export function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): 
   const why = errorMessage(cause);
   const error = new KafkaError(
     'SERIALIZATION',
-    `the ${part} of ${topic}-${partition} at offset ${offset} does not parse: ${why}; seek past it to continue, or set onUnparsable`,
+    `the ${part} of ${topic}-${partition} at offset ${offset} does not parse: ${why}; check the deserializer, or seek past it to continue without this record, or set onUnparsable for all such records`,
     { cause },
   );
   return { topic, partition, offset, part, error, key, value };

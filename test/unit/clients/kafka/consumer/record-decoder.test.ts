@@ -211,6 +211,16 @@ describe('records of a fetch', () => {
     assert.equal(record?.unparsed?.part, 'value');
   });
 
+  it('are passed by a seek, which loses one unparsable record or a whole damaged batch', () => {
+    const damaged = batch(['a', 'b'], { baseOffset: 0 });
+    damaged.writeUInt8(damaged.readUInt8(damaged.length - 2) ^ 1, damaged.length - 2);
+    const bytes = Buffer.concat([damaged, batch(['c!', 'd'], { baseOffset: 2 })]);
+    const readFrom = (fromOffset: number) => readAll(decoderOf(bytes, { fromOffset }));
+    for (const offset of [0, 1]) assert.throws(() => readFrom(offset), /seek past its batch/);
+    assert.throws(() => readFrom(2), /offset 2 does not parse.*seek past it /);
+    assert.deepEqual(readFrom(3), ['3:d']);
+  });
+
   it('that are damaged are reported with their offset', () => {
     const bytes = Buffer.concat([batch(['a'], { baseOffset: 0 }), batch(['b'], { baseOffset: 1 })]);
     bytes.writeUInt8(bytes.readUInt8(bytes.length - 2) ^ 1, bytes.length - 2);
