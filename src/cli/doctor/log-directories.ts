@@ -1,9 +1,10 @@
 import { DISK_FULL_KEY, LOW_SPACE_REMEDY, lowSpaceText, RESERVE_SETTING } from '../../base/disk-reserve.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { findLowSpace } from '../../clients/kafka/admin/low-space.ts';
+import { readMinIsrLookup } from '../../clients/kafka/admin/min-isr-lookup.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Finding } from './finding.ts';
-import { effectiveMinIsr, minIsrOfTopics } from './partitions.ts';
+import { minIsrOfTopics } from './partitions.ts';
 
 /** Reports offline log directories. One that held no replica is only a warning. */
 export async function checkLogDirectories(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
@@ -44,10 +45,11 @@ async function findRefusingBrokers(admin: Admin, brokerIds: readonly number[]): 
   if (full.length === 0 || full.length === brokerIds.length) return full;
   const topics = [...(await admin.listTopics()).values()];
   const minIsr = await minIsrOfTopics(admin, topics);
+  const requiredOf = await readMinIsrLookup(admin, topics, (name) => minIsr.get(name));
   return topics.flatMap(({ name, partitions }) =>
-    partitions.flatMap(({ isr, replicas }) => {
-      if (isr.length < effectiveMinIsr(minIsr.get(name), replicas))
-        return replicas.filter((id) => full.includes(id));
+    partitions.flatMap((partition) => {
+      const { isr, replicas } = partition;
+      if (isr.length < requiredOf(name, partition)) return replicas.filter((id) => full.includes(id));
       return isr.every((id) => full.includes(id)) ? isr : [];
     }),
   );

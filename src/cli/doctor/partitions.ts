@@ -1,4 +1,5 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import { type MinIsrLookup, readMinIsrLookup } from '../../clients/kafka/admin/min-isr-lookup.ts';
 import { minIsrOf, type PartitionProblem, problemOf } from '../../clients/kafka/admin/partition-problem.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
 import { findWaitingPartitions } from '../../clients/kafka/admin/waiting-partitions.ts';
@@ -25,13 +26,14 @@ const WORDS: Readonly<Record<PartitionProblem, string>> = {
 export async function checkPartitions(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const topics = [...(await admin.listTopics({ includeInternal: true })).values()];
   const minIsr = await minIsrOfTopics(admin, topics);
+  const requiredOf = await readMinIsrLookup(admin, topics, (name) => minIsr.get(name));
   const troubled = new Map<PartitionProblem, string[]>();
   let count = 0;
   for (const topic of topics) {
     for (const partition of topic.partitions) {
       count++;
       // List each partition once, under its worst problem.
-      const worst = problemOf(partition, effectiveMinIsr(minIsr.get(topic.name), partition.replicas)).at(-1);
+      const worst = problemOf(partition, requiredOf(topic.name, partition)).at(-1);
       if (worst === undefined) continue;
       const name = `${topic.name}-${partition.partition}`;
       troubled.set(worst, [...(troubled.get(worst) ?? []), name]);
@@ -53,7 +55,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     ...missingBrokers(topics, brokerIds),
     ...idleBrokers(topics, brokerIds),
     ...waitingFindings(await findWaitingPartitions(admin, topics)),
-    ...laggingFollowers(topics, minIsr, brokerIds),
+    ...laggingFollowers(topics, requiredOf, brokerIds),
     ...findings,
     ...excessiveMinIsr(topics, minIsr),
     ...fragileTopics(topics, minIsr, brokerIds.length),
@@ -90,14 +92,14 @@ export function missingBrokers(
 /** Reports the running followers that leave partitions below `min.insync.replicas`. */
 function laggingFollowers(
   topics: readonly TopicDescription[],
-  minIsr: ReadonlyMap<string, number>,
+  requiredOf: MinIsrLookup,
   brokerIds: readonly number[],
 ): Finding[] {
   const remedies = new Map<string, string>();
   for (const { name, partitions } of topics) {
-    const needed = minIsr.get(name) ?? 1;
-    for (const { leader, replicas, isr } of partitions) {
-      if (leader < 0 || isr.length >= needed) continue;
+    for (const partition of partitions) {
+      const { leader, replicas, isr } = partition;
+      if (leader < 0 || isr.length >= requiredOf(name, partition)) continue;
       for (const id of replicas.filter((replica) => brokerIds.includes(replica) && !isr.includes(replica)))
         remedies.set(
           `broker ${id} is running, but is not in sync with the leader on broker ${leader}`,
@@ -111,11 +113,6 @@ function laggingFollowers(
     message,
     remedy,
   }));
-}
-
-/** A broker caps `min.insync.replicas` at the partition's number of replicas. */
-export function effectiveMinIsr(configured: number | undefined, replicas: readonly number[]): number {
-  return Math.min(configured ?? 1, replicas.length);
 }
 
 /** Warns of topics whose `min.insync.replicas` exceeds their number of replicas. */

@@ -1,5 +1,7 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { ConfigEntry } from '../../clients/kafka/admin/config-entry.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
+import { readMinIsrLookup } from '../../clients/kafka/admin/min-isr-lookup.ts';
 import { minIsrOf, type PartitionProblem, problemOf } from '../../clients/kafka/admin/partition-problem.ts';
 import { servicesOf } from '../../clients/kafka/admin/service-topics.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
@@ -68,10 +70,13 @@ async function detailsOf(
     offsetsOf(admin, topics, 'earliest', signal),
     offsetsOf(admin, topics, 'latest', signal),
   ]);
+  const entriesOf = (name: string): readonly ConfigEntry[] => {
+    const found = configs.get(`TOPIC:${name}`);
+    return found === undefined || found instanceof KafkaError ? [] : found.entries;
+  };
+  const requiredOf = await readMinIsrLookup(admin, topics, (name) => minIsrOf(entriesOf(name)), { signal });
   return topics.map((topic) => {
-    const found = configs.get(`TOPIC:${topic.name}`);
-    const entries = found === undefined || found instanceof KafkaError ? [] : found.entries;
-    const minIsr = minIsrOf(entries);
+    const entries = entriesOf(topic.name);
     const own = entries.filter(({ source }) => source === 'DYNAMIC_TOPIC_CONFIG');
     const inherited = entries.filter((entry) => MAIN_SETTINGS.includes(entry.name) && !own.includes(entry));
     return {
@@ -88,7 +93,7 @@ async function detailsOf(
           replicas,
           isr,
           offlineReplicas,
-          trouble: problemOf({ leader, replicas, isr }, minIsr),
+          trouble: problemOf({ leader, replicas, isr }, requiredOf(topic.name, { partition, replicas })),
           startOffset: startOf(topic.name, partition),
           endOffset: endOf(topic.name, partition),
         }))

@@ -61,6 +61,7 @@ export interface PicturePartition {
   /** The preferred leader is first. */
   readonly replicas: readonly PictureReplica[];
   readonly highWatermark: PictureOffset | null;
+  /** `min.insync.replicas`, capped at the replication factor. */
   readonly minIsr: number | null;
 }
 

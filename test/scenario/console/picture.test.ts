@@ -170,17 +170,36 @@ it('the picture keeps its last values, with their age, when no broker responds',
 it('partitions below min.insync.replicas are counted and come first, whatever their page', () =>
   withConsole(async ({ admin, call, cluster }) => {
     await admin.createTopics([
-      { name: 'plenty', partitions: 50, replicationFactor: 1 },
-      { name: 'strict', assignments: [[1]], configs: { 'min.insync.replicas': '2' } },
+      { name: 'plenty', assignments: Array.from({ length: 50 }, () => [1]) },
+      { name: 'strict', assignments: [[1, 3]], configs: { 'min.insync.replicas': '2' } },
     ]);
+    await cluster.stop(3);
     await cluster.sim.advance(1000);
     const { partitions, troubles } = await call('picture', {});
     assert.deepEqual([partitions.rows[0]?.topic, partitions.rows[0]?.minIsr], ['strict', 2]);
-    assert.deepEqual(troubles, [['under-min-isr', 1]]);
+    assert.deepEqual(troubles, [
+      ['under-min-isr', 1],
+      ['under-replicated', 2],
+    ]);
     const changes = [{ name: 'min.insync.replicas', operation: 'DELETE' }] as const;
     await admin.incrementalAlterConfigs([{ type: 'TOPIC', name: 'strict', changes }]);
     await cluster.sim.advance(1000);
-    assert.deepEqual((await call('picture', {})).troubles, []);
+    assert.deepEqual((await call('picture', {})).troubles, [['under-replicated', 3]]);
+  }));
+
+it('a partition with one replica is not below min.insync.replicas=2, even while it moves', () =>
+  withConsole(async ({ admin, call, cluster, producer }) => {
+    const name = 'single';
+    await admin.createTopics([{ name, assignments: [[1]], configs: { 'min.insync.replicas': '2' } }]);
+    await producer.send({ topic: name, value: 'v' });
+    await cluster.sim.advance(1000);
+    assert.deepEqual((await call('picture', { search: name })).troubles, []);
+    // The broker stays registered, so the move starts but cannot end.
+    cluster.kill(3);
+    await admin.alterPartitionReassignments([{ topic: name, partition: 0, replicas: [3] }]);
+    await cluster.sim.advance(1000);
+    assert.deepEqual((await call('picture', { search: name })).troubles, [['under-replicated', 1]]);
+    assert.deepEqual((await call('topic', { name })).troubles, [['under-replicated', 1]]);
   }));
 
 it('a rebalance executes its preview, and refuses a preview that is out of date', () =>

@@ -56,6 +56,7 @@ export function fakeAdmin(
       results(resources.map(({ name, keys }) => [name, configOf(name, keys)])),
     describeLogDirs: (ids: number[]) =>
       results(ids.map((id) => [id, [{ path: '/logs', replicas: [], ...logDirectory }]])),
+    listPartitionReassignments: async () => new Map(),
     ...methods,
   } as unknown as Admin;
 }

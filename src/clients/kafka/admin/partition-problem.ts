@@ -3,7 +3,7 @@ import type { ConfigEntry } from './config-entry.ts';
 /** Replication problems of a partition, in order of increasing severity. */
 export type PartitionProblem = 'under-replicated' | 'under-min-isr' | 'offline';
 
-/** Lists a partition's problems. `minIsr` is the topic's `min.insync.replicas`. */
+/** Lists a partition's problems. `minIsr` is the number of in-sync replicas that its leader requires. */
 export function problemOf(
   partition: {
     readonly leader: number;

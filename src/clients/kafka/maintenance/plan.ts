@@ -143,8 +143,8 @@ function setReplicationFactor(
     const { topic, minIsr, replicas } = assignment.current;
     if (factor < replicas.length && factor < minIsr) {
       throw invalidArgument(
-        `topic ${topic} has min.insync.replicas=${minIsr}, so a replication factor of ${factor} would stop ` +
-          'writes with acks=all: lower that setting first',
+        `topic ${topic} has min.insync.replicas=${minIsr}, so a replication factor of ${factor} would leave ` +
+          'writes with acks=all fewer copies than that: lower that setting first',
       );
     }
     while (assignment.replicas.length > factor) {

@@ -1,6 +1,7 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
+import { readMinIsrLookup } from '../../../clients/kafka/admin/min-isr-lookup.ts';
 import { minIsrOf, problemOf } from '../../../clients/kafka/admin/partition-problem.ts';
 import { servicesOf } from '../../../clients/kafka/admin/service-topics.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
@@ -78,8 +79,10 @@ export async function factsOf(clusters: Clusters, topics: readonly TopicDescript
   for (const [broker, outcome] of directories)
     for (const replica of (unlessFailed(outcome) ?? []).flatMap(({ replicas }) => replicas))
       if (!replica.isFuture) sizes.set(`${broker} ${partitionKey(replica)}`, replica.sizeBytes);
+  const entriesOf = (name: string): readonly ConfigEntry[] =>
+    unlessFailed(configs.get(`TOPIC:${name}`))?.entries ?? [];
+  const requiredOf = await readMinIsrLookup(admin, topics, (name) => minIsrOf(entriesOf(name)), { signal });
   return topics.map((topic) => {
-    const entries = unlessFailed(configs.get(`TOPIC:${topic.name}`))?.entries ?? [];
     const partitions = topic.partitions.map(({ partition, leader, replicas, isr }): PartitionRow => {
       const key = partitionKey({ topic: topic.name, partition });
       const end = ends.get(key);
@@ -94,13 +97,13 @@ export async function factsOf(clusters: Clusters, topics: readonly TopicDescript
         begin: unlessFailed(begins.get(key))?.offset ?? null,
         end: unlessFailed(end)?.offset ?? null,
         sizeBytes: sizes.get(`${leader} ${key}`) ?? null,
-        troubles: problemOf({ leader, replicas, isr }, minIsrOf(entries)),
+        troubles: problemOf({ leader, replicas, isr }, requiredOf(topic.name, { partition, replicas })),
         unreachable: unreachabilityOf({ leader, isr }, isUnreachable),
       };
     });
     const row: TopicRow = {
       service: services.get(topic.name),
-      ...summed(topic, partitions, cleanupPolicyOf(entries)),
+      ...summed(topic, partitions, cleanupPolicyOf(entriesOf(topic.name))),
     };
     return { row, partitions };
   });

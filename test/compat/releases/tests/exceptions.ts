@@ -21,6 +21,9 @@ const BREAKS: RowsByReason = {
 
 /** The test expects a wrong result, or a side effect of a bug. */
 const CORRECTIONS: RowsByReason = {
+  'the console caps min.insync.replicas at the replication factor, as the broker does': [
+    [[3, 4, 5, 6, 7, 8, 9], 'console/topics', 'a topic is created, grown, emptied', 'under-min-isr'],
+  ],
   'the registry finds a schema whose properties are in another order': [
     [[3], 'schema-registry/rest-api', 'normalizes on request', '40403'],
   ],

@@ -82,6 +82,31 @@ describe("doctor's check of internal topics", () => {
 });
 
 describe("doctor's check of min.insync.replicas", () => {
+  for (const [rule, listPartitionReassignments, expected] of [
+    [
+      'does not count a replica that is being added',
+      async () => new Map([['orders-0', { addingReplicas: [2] }]]),
+      [],
+    ],
+    [
+      'counts all replicas if it may not list reassignments',
+      () => Promise.reject(kafkaError('CLUSTER_AUTHORIZATION_FAILED')),
+      [/not in sync/, /below min.insync.replicas/],
+    ],
+  ] as const) {
+    it(rule, async () => {
+      const admin = fakeAdmin(
+        { topics: { orders: { isr: [1] } }, configs: { orders: { 'min.insync.replicas': '2' } } },
+        { listPartitionReassignments },
+      );
+      const findings = await checkPartitions(admin, [1, 2]);
+      assertFindings(
+        findings.filter(({ message }) => /not in sync|below/.test(message)),
+        expected,
+      );
+    });
+  }
+
   for (const [rule, partition, expected] of [
     [
       'names the running followers that leave a partition below it',

@@ -275,6 +275,21 @@ describe('a leader with min.insync.replicas=2', () => {
         ['isAtMinIsr', 'isReassigning'],
       ],
       ['needs no more replicas than are assigned', { replicas: [1] }, ['isAtMinIsr']],
+      [
+        'needs one replica while a single replica moves',
+        { replicas: [2, 1], addingReplicas: [2], removingReplicas: [1] },
+        ['isAtMinIsr', 'isReassigning'],
+      ],
+      [
+        'needs one replica while a single replica gets two more',
+        { addingReplicas: [2, 3] },
+        ['isAtMinIsr', 'isReassigning'],
+      ],
+      [
+        'needs two replicas until a move from two to one ends',
+        { addingReplicas: [3], removingReplicas: [1, 2] },
+        ['isUnderMinIsr', 'isUnderReplicated', 'isReassigning'],
+      ],
     ],
   );
 

@@ -1,5 +1,9 @@
+import { type MinIsrLookup, readMinIsrLookup } from '../../../../clients/kafka/admin/min-isr-lookup.ts';
 import { minIsrOf } from '../../../../clients/kafka/admin/partition-problem.ts';
-import type { TopicDescription } from '../../../../clients/kafka/admin/topic-description.ts';
+import type {
+  PartitionDescription,
+  TopicDescription,
+} from '../../../../clients/kafka/admin/topic-description.ts';
 import { REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { Probe } from '../../common/probe.ts';
@@ -16,34 +20,37 @@ export class MinIsrs {
   private readonly probe: Probe<void>;
   private topics: readonly TopicDescription[] = [];
   private values: ReadonlyMap<string, number> | undefined;
+  private lookup: MinIsrLookup | undefined;
 
   constructor(deps: AreaDependencies) {
     this.deps = deps;
     this.probe = new Probe(deps.env, () => this.refresh());
   }
 
-  /** By topic name. */
-  async read(topics: readonly TopicDescription[]): Promise<ReadonlyMap<string, number>> {
+  /** The number of in-sync replicas that a partition's leader requires. Null if its topic has not been read. */
+  of(topic: string, partition: PartitionDescription): number | null {
+    return this.lookup !== undefined && this.values?.has(topic) ? this.lookup(topic, partition) : null;
+  }
+
+  async read(topics: readonly TopicDescription[]): Promise<void> {
     this.topics = topics;
     const waitMs = this.values === undefined ? REACHABLE_WITHIN_MS : REFRESH_WITHIN_MS;
     const { error } = await this.probe.sample(waitMs, topics.length * REUSE_MS_PER_TOPIC);
     if (error !== undefined) throw error;
-    return this.values ?? new Map();
   }
 
   private async refresh(): Promise<void> {
     const keys = ['min.insync.replicas'];
     const resources = this.topics.map(({ name }) => ({ type: 'TOPIC' as const, name, keys }));
-    const configs = await this.deps.clusters
-      .monitor()
-      .admin.describeConfigs(resources, { timeoutMs: FIGURES_WITHIN_MS })
-      .settled();
+    const { admin } = this.deps.clusters.monitor();
+    const configs = await admin.describeConfigs(resources, { timeoutMs: FIGURES_WITHIN_MS }).settled();
     const values = new Map<string, number>();
     for (const { name } of resources) {
       const entries = unlessFailed(configs.get(`TOPIC:${name}`))?.entries;
       const value = entries === undefined ? this.values?.get(name) : minIsrOf(entries);
       if (value !== undefined) values.set(name, value);
     }
+    this.lookup = await readMinIsrLookup(admin, this.topics, (name) => values.get(name));
     this.values = values;
   }
 }

@@ -46,11 +46,11 @@ export class Partitions {
     signal: AbortSignal,
   ): Promise<Pick<Picture, 'partitions' | 'troubles' | 'unlistedTroubles'>> {
     const up = new Set(brokers.flatMap(({ id, state }) => (state === 'up' ? [id] : [])));
-    const minIsrs = await this.minIsrs.read(topics);
+    await this.minIsrs.read(topics);
     const all = topics.flatMap((topic) => {
       const isListed = (withInternal || !topic.isInternal) && holds(search, topic.name);
-      const minIsr = minIsrs.get(topic.name) ?? null;
       return topic.partitions.map((state) => {
+        const minIsr = this.minIsrs.of(topic.name, state);
         const trouble = worstOf(troublesOf(state, minIsr ?? 0, (id) => !up.has(id)));
         return { topic, state, minIsr, isListed, trouble };
       });

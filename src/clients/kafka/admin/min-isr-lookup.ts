@@ -1,0 +1,44 @@
+import { effectiveMinIsr } from '../../../base/min-isr.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { Admin } from './admin.ts';
+import { partitionKey } from './item-results.ts';
+import type { OngoingReassignment } from './reassignments.ts';
+import type { PartitionDescription, TopicDescription } from './topic-description.ts';
+
+/** Short, because a report on partitions must not wait for a failed controller. */
+const REASSIGNMENTS_TIMEOUT_MS = 500;
+
+/** Returns the number of in-sync replicas that the partition's leader requires. */
+export type MinIsrLookup = (
+  topic: string,
+  partition: Pick<PartitionDescription, 'partition' | 'replicas'>,
+) => number;
+
+/**
+ * Metadata does not say which replicas are being added, so this asks the controller if a partition seems to be
+ * below its minimum. `configuredOf` returns a topic's `min.insync.replicas`, if known.
+ */
+export async function readMinIsrLookup(
+  admin: Admin,
+  topics: readonly TopicDescription[],
+  configuredOf: (topic: string) => number | undefined,
+  options: CallOptions = {},
+): Promise<MinIsrLookup> {
+  let moves: ReadonlyMap<string, OngoingReassignment> | undefined;
+  const lookup: MinIsrLookup = (topic, { partition, replicas }) => {
+    const move = moves?.get(partitionKey({ topic, partition }));
+    return effectiveMinIsr(configuredOf(topic) ?? 1, replicas, move?.addingReplicas);
+  };
+  const isAnyBelow = topics.some(({ name, partitions }) =>
+    partitions.some((state) => state.leader >= 0 && state.isr.length < lookup(name, state)),
+  );
+  try {
+    if (isAnyBelow)
+      moves = await admin.listPartitionReassignments({ timeoutMs: REASSIGNMENTS_TIMEOUT_MS, ...options });
+  } catch (error) {
+    // Without a controller or Describe on the cluster, all replicas count, so no problem is hidden.
+    if (!(error instanceof KafkaError)) throw error;
+  }
+  return lookup;
+}
