@@ -10,6 +10,7 @@ import { Daemon, run } from '../../../../tools/peers/process.ts';
 import { until } from '../../../../tools/until.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
 import type { Context, Scenario } from '../../scenario.ts';
+import { drainMixedCluster } from './mixed-drain.ts';
 
 const topic = 'orders';
 const RECORDS = 240;
@@ -82,6 +83,7 @@ async function runJobs({ toolbox }: Context, bootstrapServers: string, workspace
 }
 
 async function story(context: Context): Promise<string> {
+  await drainMixedCluster(context);
   const brokers = ['apache', 'apache', 'apache'] as const;
   const cluster = await KafkaCluster.start(context, { brokers, zookeeper: [context.which], config });
   try {
@@ -104,8 +106,9 @@ async function story(context: Context): Promise<string> {
 
 export const kafkaMaintenanceScenario: Scenario = {
   name: "routine jobs on Apache's brokers",
-  shows: 'drain (interrupted, killed and repeated), rebalance, replication factor and wait-safe-to-stop',
+  shows:
+    'drain (interrupted, killed, repeated, and under load in a mixed cluster), rebalance, replication factor and wait-safe-to-stop',
   fullOnly: true,
-  plan: { minutes: 3, isHeavy: true },
+  plan: { minutes: 4, isHeavy: true },
   run: story,
 };

@@ -5,6 +5,7 @@ import type { SimulatedSystem, SystemRun } from '../../system.ts';
 import { Cluster, IDS } from './cluster.ts';
 import { startLoad } from './load.ts';
 import { OPERATIONS } from './operations.ts';
+import { TOPIC_OPERATIONS } from './topic-operations.ts';
 import { Waits } from './waits.ts';
 
 /** An upper bound: a run normally ends with its script. */
@@ -23,10 +24,16 @@ function build(sim: Simulation, calls?: readonly number[]): SystemRun {
   const quietPartitions = random.chance(0.1) ? 300 : 3;
   const pauseMs = pick(random, [100, 300, 1000]);
   const fsyncMs = pick(random, [0, 5, 20]);
-  const steps = Object.entries(OPERATIONS)
+  const drawn = Object.entries(OPERATIONS)
     .map(([name, operate]) => ({ name, operate, order: random.float() }))
     .sort((a, b) => a.order - b.order)
-    .slice(0, OPERATIONS_PER_RUN)
+    .slice(0, OPERATIONS_PER_RUN);
+  // This comes last, because the other operations stop brokers that its topic cannot do without.
+  const last = pick(
+    sim.random.branch('topic operation'),
+    Object.entries(TOPIC_OPERATIONS).map(([name, operate]) => ({ name, operate })),
+  );
+  const steps = [...drawn, last]
     .map((step, index) => ({ ...step, number: index + 1 }))
     .filter(({ number }) => calls?.includes(number) ?? true);
   const hasAcls = sim.seed % 3 === 0;
@@ -47,7 +54,7 @@ function build(sim: Simulation, calls?: readonly number[]): SystemRun {
     await cluster.sleep(pauseMs);
     for (const { number, name, operate } of steps) {
       note(`#${number} ${name}`);
-      await operate({ cluster, random: sim.random.branch(name), note, observe });
+      await operate({ cluster, waits, random: sim.random.branch(name), note, observe });
       await observe();
       operations++;
       if (isStopped) break;
