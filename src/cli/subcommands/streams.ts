@@ -121,5 +121,8 @@ export async function resetApplication(context: SubcommandContext<ResetFlags>): 
       if (exists) output.line(`${verb} group ${applicationId}`);
     },
   );
+  output.remark(
+    'after a reset, the application rebuilds all state from only the input that is still retained, and writes its output again',
+  );
   return EXIT.ok;
 }

@@ -209,7 +209,10 @@ function principalAdvice(principal: string): string {
 }
 
 function withAdded({ entries, damage }: StoredAcls, added: readonly AclEntry[]): ReturnType<Change> {
-  if (damage !== undefined) return failed(`${shortened(damage)}. Remove all ACLs of this resource first.`);
+  if (damage !== undefined)
+    return failed(
+      `${shortened(damage)}. Remove all ACLs of this resource first. Until you add them again, other matching ACLs or allow.everyone.if.no.acl.found can grant access.`,
+    );
   const odd = added.find(({ principal }) => !principal.includes(':'));
   if (odd !== undefined) return failed(principalAdvice(odd.principal));
   const all = new Map(entries.map((entry) => [entryKey(entry), entry]));

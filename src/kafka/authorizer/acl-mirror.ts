@@ -51,7 +51,7 @@ export class AclMirror {
     const { resourceType, patternType, resourceName } = pattern;
     if (stored.damage !== undefined && !this.table.get(resourceType, patternType, resourceName)?.isDamaged) {
       this.#env.log.error(
-        "cannot parse a resource's ACLs, so only super users can access it: delete its ACLs and add them again",
+        "cannot parse a resource's ACLs, so only super users can access it: delete its ACLs and add them again. In between, other matching ACLs or allow.everyone.if.no.acl.found can grant access",
         { znode: aclPath(pattern), reason: stored.damage },
       );
     }

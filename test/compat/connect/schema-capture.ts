@@ -92,6 +92,10 @@ export class Capture {
     return this.offsets.get(`${this.schema}.${table}`) ?? {};
   }
 
+  alterOffset(change: (offset: OffsetMap) => OffsetMap): void {
+    this.offsets.set(undefined, change(this.offsets.get(undefined) ?? {}));
+  }
+
   resetOffsets(): void {
     this.offsets.clear();
   }

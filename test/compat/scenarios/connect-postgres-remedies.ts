@@ -108,6 +108,38 @@ async function namesKeyOfDroppedTable(capture: Capture): Promise<void> {
   ]);
 }
 
+async function excludesDroppedTable(capture: Capture): Promise<void> {
+  await capture.sql(filled('others', 0));
+  await whileStopped(
+    capture,
+    'ALTER TABLE items REPLICA IDENTITY FULL',
+    `${WRITES}; INSERT INTO others VALUES (7)`,
+    'DROP TABLE items',
+  );
+  await assert.rejects(resume(capture, {}, []), /exclude the table.*loses those changes/);
+  const settings = { 'table.include.list': `${capture.schema}.others` };
+  assert.deepEqual(await resume(capture, settings, ['others']), ['c7']);
+}
+
+async function removesSystemId(capture: Capture): Promise<void> {
+  await whileStopped(capture, WRITES);
+  // pg_upgrade changes the system id, and starts again at timeline 1.
+  capture.alterOffset((offset) => ({ ...offset, system_id: '1', timeline: 3 }));
+  await assert.rejects(capture.open(), /remove system_id from the offset/);
+  capture.alterOffset(({ system_id: _, ...offset }) => offset);
+  assert.deepEqual(await resume(capture), ['d1', 'c3']);
+}
+
+async function resetsMalformedOffset(capture: Capture): Promise<void> {
+  await whileStopped(capture, WRITES);
+  capture.alterOffset((offset) => ({ ...offset, lsn: 'x' }));
+  await assert.rejects(capture.open(), /or reset it.*repeats all rows/);
+  capture.resetOffsets();
+  // The snapshot may omit row 3, whose insert the slot still has.
+  const events = (await resume(capture)).filter((event) => event !== 'r3');
+  assert.deepEqual(events.sort(), ['c3', 'd1', 'r2']);
+}
+
 /** A fast shutdown ends the SQL connections, and then waits for the replication connection. */
 async function disconnectsWithoutPoll(capture: Capture): Promise<void> {
   await whileStopped(capture, 'INSERT INTO items VALUES (4)');
@@ -134,6 +166,9 @@ export const connectPostgresRemediesScenario: Scenario = {
       disconnectsWithoutPoll,
       passesDeleteWithoutKey,
       namesKeyOfDroppedTable,
+      excludesDroppedTable,
+      removesSystemId,
+      resetsMalformedOffset,
     ];
     return runChecks(context, checks, { max_slot_wal_keep_size: '48MB' });
   },

@@ -197,6 +197,7 @@ describe('streamkeeper', () => {
     await run('produce', 'cart-streamkeeper-manifest', JSON.stringify(manifest));
     const without = await run('streams', 'reset', 'cart', '--force', '-X', `schema.registry.url=${mock.url}`);
     assert.equal(without.code, 0);
+    assert.match(without.stderr, /only the input that is still retained/);
     assert.match(without.stderr, /cart-s-changelog-value stay.*--schema-registry/);
     const { stdout } = await run('streams', 'reset', 'cart', '--force', '-r', mock.url);
     assert.equal(stdout, `deleted subject ${subject}\n`);

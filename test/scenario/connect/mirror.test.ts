@@ -6,21 +6,14 @@ import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { mirrorCheckpoint } from '../../../src/connect/connectors/mirror/mirror-checkpoint.ts';
 import { mirrorSource } from '../../../src/connect/connectors/mirror/mirror-source.ts';
-import { JsonConverter } from '../../../src/connect/converters/json.ts';
-import { ByteArrayConverter } from '../../../src/connect/converters/simple.ts';
 import { PluginTable } from '../../../src/connect/plugins/plugin-table.ts';
-import { Plugins } from '../../../src/connect/plugins/plugins.ts';
-import { RegexRouter } from '../../../src/connect/transforms/topics.ts';
-import { Worker } from '../../../src/connect/worker/worker.ts';
-import { parseWorkerConfig } from '../../../src/connect/worker/worker-config.ts';
 import type { Env } from '../../../src/env/env.ts';
+import { startWorker } from '../../support/connect/mirror-worker.ts';
 import type { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { withBroker } from '../../support/streams/one-broker.ts';
 
 const [A, B] = ['broker-1:9092', 'broker-2:9092'];
 const CLASSES = 'org.apache.kafka.connect.mirror';
-/** Simulated time does not wait for an import. */
-const LOADED = [mirrorSource, mirrorCheckpoint, ByteArrayConverter, JsonConverter, RegexRouter];
 const IDENTITY = { 'replication.policy.class': `${CLASSES}.IdentityReplicationPolicy` };
 const mirror = (from: string, more = {}) => ({
   'connector.class': 'MirrorSource',
@@ -36,27 +29,6 @@ const mirror = (from: string, more = {}) => ({
 async function secondCluster(cluster: ClusterSimulation, env: Env): Promise<Admin> {
   await cluster.startBroker(2, { 'zookeeper.connect': 'zk:2181/b' });
   return new Admin(env, { bootstrapServers: B });
-}
-
-function startWorker(env: Env, servers: string, settings = {}): Promise<Worker> {
-  const clientSettings = { 'bootstrap.servers': servers };
-  const sources = { readFile: assert.fail, environment: {} } as never;
-  const plugins = new Plugins(env, {
-    plugins: LOADED,
-    clientSettings,
-    workerSettings: {},
-    allowedPaths: [],
-    sources,
-    realPath: String,
-  });
-  const config = parseWorkerConfig({
-    ...clientSettings,
-    'session.timeout.ms': '6000',
-    'offset.storage.partitions': '1',
-    'status.storage.partitions': '1',
-    ...settings,
-  });
-  return Worker.start(env, { workerId: 'worker', config, plugins });
 }
 
 async function read(env: Env, bootstrapServers: string, topic: string, partition = 0) {
@@ -344,6 +316,18 @@ describe('a mirror', () => {
         key?.includes(`g${end}\0\x08a.orders`),
       );
       assert.deepEqual([last?.value?.readBigInt64BE(2), last?.value?.length], [BigInt(end), 20]);
+
+      const group = `g${end}`;
+      const unreadAfterSync = async () => {
+        await cluster.sim.advance(4000);
+        const committed = (await target.listConsumerGroupOffsets([group])).get(group)?.get('a.orders-0');
+        assert.ok(committed);
+        return from(copies, committed.offset);
+      };
+      await admin.alterConsumerGroupOffsets(group, [{ topic: 'orders', partition: 0, offset: 0 }]);
+      assert.deepEqual(await unreadAfterSync(), []);
+      await target.deleteGroups([group]);
+      assert.deepEqual(await unreadAfterSync(), from(copies, 0));
       host.kill();
     },
   );
@@ -407,6 +391,18 @@ describe('the positions of a mirror', () => {
       await worker.putConnector('m', mirror(A));
       await cluster.sim.advance(4000);
       assert.deepEqual(await copied(env), ['a', 'd']);
+
+      await worker.stop('m');
+      await worker.putConnector('m', mirror(A, { 'source.consumer.auto.offset.reset': 'none' }));
+      await cluster.sim.advance(1000);
+      const partition = { cluster: 'a', topic: 'orders', partition: 0 };
+      await worker.alterOffsets('m', [{ partition, offset: { offset: 9 } }]);
+      await worker.resume('m');
+      await cluster.sim.advance(4000);
+      assert.match((await worker.taskStatus('m', 0)).trace ?? '', /ends at offset 4.*were copied before/);
+      await worker.putConnector('m', mirror(A));
+      await cluster.sim.advance(4000);
+      assert.deepEqual(await copied(env), ['a', 'd', 'd']);
     },
   );
 

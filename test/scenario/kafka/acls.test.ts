@@ -122,11 +122,16 @@ describe('ACLs in a cluster', () => {
       await bed.until('it is closed', () => bed.hides(1, 'orders'), 500);
       assert.equal(await bed.hides(1, 'other'), false);
       const [refused] = await bed.create(1, allow('ANONYMOUS', 'ALL', 'orders'));
-      assert.match(refused?.errorMessage ?? '', /does not hold JSON.*Remove all ACLs of this resource/);
+      assert.match(
+        refused?.errorMessage ?? '',
+        /does not hold JSON.*Remove all ACLs of this resource.*can grant access/,
+      );
       await bed.remove(1, {});
       assert.equal(await bed.hides(1, 'orders'), true);
       await bed.remove(1, { resourceTypeFilter: 2, resourceNameFilter: 'orders' });
       assert.equal(await bed.hides(1, 'orders'), false);
+      await bed.create(1, HIDDEN);
+      assert.equal(await bed.hides(1, 'orders'), true);
     }));
 
   it('that do not fit into a znode are rejected, and the session survives', () =>

@@ -7,6 +7,7 @@ import { findWaitingPartitions } from '../../../src/clients/kafka/admin/waiting-
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
+import { replaceFile } from '../../../src/storage/replace-file.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { LOG_LOSSES, type LogLoss, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
 import { sweep } from '../../support/seeds.ts';
@@ -69,6 +70,19 @@ async function start(cluster: ClusterSimulation, ...ids: number[]) {
   for (const id of ids) await cluster.startBroker(id);
   await cluster.sim.advance(3000);
 }
+
+it('a broker whose logs are from another cluster starts with another log.dirs, and keeps the old logs', () =>
+  new ClusterSimulation(1).run(1, async (cluster) => {
+    await cluster.createTopic('ledger', [[1]]);
+    await send(cluster, 5);
+    await cluster.stop(1);
+    const meta = Buffer.from('version=0\nbroker.id=1\ncluster.id=another\n');
+    replaceFile(cluster.host(1).restart().disk, '/kafka/meta.properties', meta);
+    await assert.rejects(cluster.startBroker(1), /without the old topics by using another log.dirs/);
+    await cluster.startBroker(1, { 'log.dirs': '/other' });
+    await send(cluster, 1);
+    assert.equal(recordsOf(cluster, 1), 5);
+  }));
 
 describe('the last in-sync replica, after it has lost its log', () => {
   for (const loss of sweep(LOG_LOSSES)) {
@@ -157,6 +171,27 @@ describe('the last in-sync replica, after it has lost its log', () => {
       await inSync(cluster, 3);
       assert.equal(recordsOf(cluster, 3), 10);
       assert.ok(logged(cluster, /may have lost records: its host stopped before the log was flushed/));
+    }));
+
+  it('leads after a power failure once min.insync.replicas is lowered, which loses what only the others have', () =>
+    new ClusterSimulation(9).run(3, async (cluster) => {
+      await cluster.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '2' });
+      await send(cluster, 10);
+      for (const id of [1, 2]) await cluster.stop(id);
+      cluster.host(3).crash();
+      cluster.brokers.delete(3);
+      cluster.host(3).disk.tree.file('/kafka/ledger-0/00000000000000000000.log')?.truncate(0);
+      await start(cluster, 3);
+      await cluster.sim.advance(40_000);
+      assert.equal((await stateOf(cluster))?.leader, -1);
+      await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+      const changes = [{ name: 'min.insync.replicas', operation: 'SET', value: '1' }] as const;
+      await admin.incrementalAlterConfigs([{ type: 'TOPIC', name: 'ledger', changes }]);
+      await inSync(cluster, 1);
+      await send(cluster, 2);
+      await start(cluster, 1, 2);
+      await inSync(cluster, 3);
+      for (const id of [1, 2, 3]) assert.equal(recordsOf(cluster, id), 2);
     }));
 
   it('leads at once, with a warning, if it is the only replica', () =>
@@ -394,6 +429,18 @@ describe('a read_committed consumer', () => {
       for (const { value } of await consumer.poll({ timeoutMs: 1000 })) values.push(String(value));
     return values;
   }
+
+  it('continues without the records of an open transaction after fenceProducers', () =>
+    new ClusterSimulation(1, SETTINGS).run(1, async (cluster) => {
+      await cluster.createTopic('ledger', [[1]]);
+      await using producer = await beginWith(cluster, 'open');
+      await send(cluster, 1);
+      assert.deepEqual(await read(cluster), []);
+      await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+      await admin.fenceProducers(['pay']);
+      await assert.rejects(producer.commitTransaction(), { code: 'PRODUCER_FENCED' });
+      assert.deepEqual(await read(cluster), ['entry']);
+    }));
 
   it('continues without a committed transaction whose marker was lost, once that is aborted', () =>
     new ClusterSimulation(1, SETTINGS).run(3, async (cluster) => {

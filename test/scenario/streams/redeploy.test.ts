@@ -232,6 +232,18 @@ describe('the remedy for a refused start', () => {
     assert.deepEqual(await count(env, { name: 'm', ignoredChangelogs: ['app-m-changelog'] }), [1]);
   });
 
+  withBroker('with an unprocessed repartition topic loses only its records', async (setup) => {
+    const { cluster, env, admin, producer } = setup;
+    await admin.createTopics([{ name: 'a' }]);
+    await producer.send(RECORD);
+    assert.deepEqual(await count(env, { repartitions: true }), [1]);
+    await producer.sendMany([RECORD, { ...RECORD, topic: 'app-r-repartition' }]);
+    await assert.rejects(count(env), /If the records are not needed, delete the topic/);
+    await admin.deleteTopics(['app-r-repartition']);
+    await cluster.sim.advance(300);
+    assert.deepEqual(await count(env), [2]);
+  });
+
   withBroker('with another kind of store starts it empty, or rebuilds it', async (setup) => {
     const { env, admin, producer } = setup;
     await admin.createTopics([{ name: 'a' }]);

@@ -26,6 +26,7 @@ import {
 } from '../../../src/streams/index.ts';
 import { jsonResponse, MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+import { runStreamsReset } from '../../support/streams/reset.ts';
 // A simulation does not wait for modules to load.
 import '../../support/compiled-schema.ts';
 
@@ -172,6 +173,20 @@ scenario(
     assert.ok(logged('so joins miss matches'));
   },
 );
+
+scenario('a reset rebuilds the state after a refused change of the key serde or schema', async (tools) => {
+  const { avro, order, addUsers, run } = tools;
+  await addUsers(avro(CAPTURED));
+  await order();
+  await run(counting(jsonSerde()));
+  const matches: unknown[] = [];
+  for (const changed of [() => counting(avro(V1)), () => counting(avro(V1), avro(), matches)]) {
+    await assert.rejects(run(changed()), /reset the application/);
+    await runStreamsReset(tools);
+    await run(changed(), hasCounts(1n));
+  }
+  assert.equal(matches.length, IDS.length);
+});
 
 scenario(
   "a store's serde may change only if it reads the stored records",

@@ -217,5 +217,8 @@ describe('converters, transforms and predicates', () => {
       run(outboxCase({ 'debezium.op.invalid.behavior': 'fatal' }, {}, 'u')),
       /was updated/,
     );
+    const skipping = { 'debezium.op.invalid.behavior': 'fatal', 'table.op.invalid.behavior': 'warn' };
+    assert.equal(await run(outboxCase(skipping, {}, 'u')), 'dropped');
+    assert.deepEqual(await run(outboxCase({ ...config, ...skipping })), result);
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { replaceFile } from '../../../../src/storage/replace-file.ts';
 import { DAMAGED_DATA_REMEDY } from '../../../../src/zookeeper/persistence/persistence-error.ts';
 import { sweep } from '../../../support/seeds.ts';
 import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
@@ -242,4 +243,22 @@ describe('a member with damaged files', () => {
       '/logs',
     );
   }
+});
+
+describe('a member with mismatched epoch files', () => {
+  scenario('gets all znodes back once its version-2 is empty', async (zk) => {
+    await zk.startAll();
+    await createAll(zk, await zk.serving(), TEN);
+    zk.kill(1);
+    const { disk } = zk.host(1).restart();
+    replaceFile(disk, `${FILES}/acceptedEpoch`, Buffer.from('0'));
+    await assert.rejects(zk.start(1), /is below currentEpoch.*move the files out of version-2/);
+    replaceFile(disk, `${FILES}/currentEpoch`, Buffer.from('0'));
+    await assert.rejects(zk.start(1), /empty those directories on this server only/);
+    disk.rename(FILES, `${FILES}.old`);
+    disk.makeDirectory(FILES);
+    await zk.start(1);
+    await zk.serving();
+    assertAllServe(zk, TEN);
+  });
 });

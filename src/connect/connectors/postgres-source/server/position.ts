@@ -71,7 +71,9 @@ export function positionOf(offset: OffsetMap | null | undefined): Position | und
   const integer = (key: string, fallback?: bigint): bigint => {
     const text = `${offset[key] ?? fallback}`;
     if (/^\d+$/.test(text)) return BigInt(text);
-    throw new Error(`The offset needs a non-negative integer in "${key}". Correct the offset, or reset it.`);
+    throw new Error(
+      `The offset needs a non-negative integer in "${key}". Correct the offset, or reset it. The snapshot after a reset repeats all rows.`,
+    );
   };
   const lsn = integer('lsn');
   const commitLsn = integer('lsn_commit', lsn);

@@ -117,14 +117,18 @@ export function listIn<T>(offset: OffsetMap, key: string): T[] {
   } catch {
     // The error below names the member.
   }
-  throw new Error(`The offset needs a JSON array in "${key}". Correct the offset, or reset it.`);
+  throw new Error(
+    `The offset needs a JSON array in "${key}". Correct the offset, or reset it. The snapshot after a reset repeats all rows.`,
+  );
 }
 
 function decodePhase(offset: OffsetMap): Phase {
   const { status, order, repeat, next_repeat: nextReason } = offset;
   if (status === 'done') return { name: 'streaming' };
   if (status !== 'pending')
-    throw new Error('The offset of a table needs the "status" pending or done. Correct it, or reset it.');
+    throw new Error(
+      'The offset of a table needs the "status" pending or done. Correct it, or reset it. The snapshot after a reset repeats all rows.',
+    );
   const txId = Number(offset['inserts_from']);
   const scan: Scan = {
     repeatReason: typeof repeat === 'string' ? repeat : undefined,
