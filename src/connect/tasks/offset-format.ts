@@ -36,7 +36,9 @@ export function encodeOffsetKey(connector: string, partition: OffsetMap): string
 export function decodeOffsetMap(json: string): OffsetMap {
   const parsed = parseExactJson(json, UNSAFE_INTEGERS, BigInt);
   if (isObject(parsed)) return parsed as OffsetMap;
-  throw new DataError('a stored source offset is not a JSON object: alter or reset the offsets');
+  throw new DataError(
+    'a stored source offset is not a JSON object: alter or reset the offsets. After a reset, the source starts as a new one, and can repeat or miss records',
+  );
 }
 
 /** Returns undefined for a key in another format. */

@@ -84,13 +84,21 @@ async function passesDeleteWithoutKey(capture: Capture): Promise<void> {
   // A new snapshot is no remedy, because the slot still has the delete.
   capture.resetOffsets();
   await assert.rejects(resume(capture, settings), /has no key/);
-  const events = await resume(capture, { ...settings, 'skipped.operations': 'd' });
+  const events = await resume(capture, { ...settings, 'skipped.operations': 'd,t' });
   assert.deepEqual(
     events.filter((event) => !event.startsWith('r')),
     ['c3'],
   );
   await capture.sql('DELETE FROM items WHERE id = 2');
   assert.deepEqual(await resume(capture, settings), ['d2']);
+  // The remedy for replica mode, which refuses to skip deletes.
+  await capture.close();
+  await capture.sql('ALTER TABLE items REPLICA IDENTITY USING INDEX items_code_key');
+  await capture.sql('DELETE FROM items WHERE id = 3; INSERT INTO items VALUES (4)');
+  await capture.sql('ALTER TABLE items REPLICA IDENTITY FULL');
+  capture.resetOffsets();
+  await capture.sql(DROP_SLOT);
+  assert.deepEqual(await resume(capture, settings), ['r4']);
 }
 
 async function namesKeyOfDroppedTable(capture: Capture): Promise<void> {

@@ -1,5 +1,6 @@
 import { unitMsOf } from '../../../base/config-units.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
+import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
 import { byText } from '../../api/lists.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
@@ -38,9 +39,15 @@ export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof 
       if (value !== null || omitted === undefined) return { value };
       const [broker] = (await admin.describeCluster({ signal })).brokers;
       if (broker === undefined) return { value };
-      return {
-        value: inheritedValue(key, await describe({ type: 'BROKER', name: String(broker.id) }, omitted)),
-      };
+      try {
+        return {
+          value: inheritedValue(key, await describe({ type: 'BROKER', name: String(broker.id) }, omitted)),
+        };
+      } catch (error) {
+        // A user may be allowed to change the topic, but not to read a broker's settings.
+        if (isKafkaError(error, 'CLUSTER_AUTHORIZATION_FAILED')) return { value };
+        throw error;
+      }
     },
     async setConfig({ key: name, value, ...resource }, signal) {
       const changes = [

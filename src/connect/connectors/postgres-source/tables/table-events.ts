@@ -235,8 +235,8 @@ export class TableEvents {
     if (!this.layout.key.every(({ name }) => name in old)) {
       throw new DataError(
         `A delete from ${qualified(this.table)} has no key, because the table's replica identity does not include it. ` +
-          'Set REPLICA IDENTITY to FULL, or to DEFAULT for the primary key. Then set skipped.operations=d until the task has passed the earlier deletes. ' +
-          'That skips the deletes of all tables, so copies keep those rows.',
+          'Set REPLICA IDENTITY to FULL, or to DEFAULT for the primary key. Then add d to skipped.operations (with its default: d,t) until the task has passed the earlier deletes. ' +
+          'That skips the deletes of all tables, so copies keep those rows. With replica.mode, instead stop the connector, reset its offsets and drop its slot.',
       );
     }
     const event = this.event('d', old, this.completed(old), null, origin, headers);
