@@ -13,7 +13,7 @@ const REMEDIES: Readonly<Record<PartitionProblem, string>> = {
     'start the brokers that hold their replicas; these partitions are unavailable until they have a leader',
   'under-min-isr': 'producers with acks=all are refused: start the missing brokers, or check why they lag',
   'under-replicated':
-    'start the missing brokers, or check their logs for why they do not catch up (disk, network)',
+    'wait for any reassignment in kafka-reassign-partitions --list to copy its new replicas; otherwise start the missing brokers, or check their logs for why they do not catch up (disk, network)',
 };
 
 const WORDS: Readonly<Record<PartitionProblem, string>> = {
@@ -21,6 +21,9 @@ const WORDS: Readonly<Record<PartitionProblem, string>> = {
   'under-min-isr': 'below min.insync.replicas',
   'under-replicated': 'under-replicated',
 };
+
+const countTopics = ({ length }: readonly unknown[], singular: string, plural: string): string =>
+  length === 1 ? `1 topic ${singular}` : `${length} topics ${plural}`;
 
 /** Reports offline and under-replicated partitions, and topics that cannot tolerate a broker failure. */
 export async function checkPartitions(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
@@ -48,7 +51,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     },
   );
   if (findings.length === 0) {
-    const message = `all ${count} partitions of ${topics.length} topics have a leader and all their replicas`;
+    const message = `all ${count} partitions of ${topics.length} topic${topics.length === 1 ? '' : 's'} have a leader and all their replicas`;
     findings.push({ check: 'partitions', verdict: 'ok', message });
   }
   return [
@@ -57,8 +60,8 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     ...waitingFindings(await findWaitingPartitions(admin, topics)),
     ...laggingFollowers(topics, requiredOf, brokerIds),
     ...findings,
-    ...excessiveMinIsr(topics, minIsr),
-    ...fragileTopics(topics, minIsr, brokerIds.length),
+    ...excessiveMinIsr(topics, minIsr, requiredOf),
+    ...fragileTopics(topics, minIsr, brokerIds.length, requiredOf),
   ];
 }
 
@@ -119,10 +122,11 @@ function laggingFollowers(
 function excessiveMinIsr(
   topics: readonly TopicDescription[],
   minIsr: ReadonlyMap<string, number>,
+  requiredOf: MinIsrLookup,
 ): Finding[] {
   const names = topics
     .filter(({ name, partitions }) =>
-      partitions.some(({ replicas }) => replicas.length < (minIsr.get(name) ?? 1)),
+      partitions.some((partition) => requiredOf(name, partition) < (minIsr.get(name) ?? 1)),
     )
     .map(({ name }) => name);
   if (names.length === 0) return [];
@@ -130,9 +134,9 @@ function excessiveMinIsr(
     {
       check: 'partitions',
       verdict: 'warning',
-      message: `${names.length} topics have fewer replicas than min.insync.replicas: ${shortList(names)}`,
+      message: `${countTopics(names, 'has', 'have')} fewer replicas than min.insync.replicas: ${shortList(names)}`,
       remedy:
-        'raise their replication factor, or lower min.insync.replicas: Streamkeeper and Apache Kafka 3.9 accept acks=all with the replicas that exist, but older Apache brokers may refuse it',
+        'raise the replication factor, or lower min.insync.replicas: Streamkeeper and Apache Kafka 3.9 accept acks=all with the replicas that exist, but older Apache brokers may refuse it, and Apache brokers and Streamkeeper 0.9 refuse it during a reassignment',
     },
   ];
 }
@@ -160,10 +164,17 @@ export function fragileTopics(
   topics: readonly Pick<TopicDescription, 'name' | 'partitions'>[],
   minIsr: ReadonlyMap<string, number>,
   brokers: number,
+  requiredOf: MinIsrLookup,
 ): Finding[] {
   if (brokers < 2) return [];
-  const factorOf = ({ partitions }: Pick<TopicDescription, 'partitions'>) =>
-    Math.min(...partitions.map(({ replicas }) => replicas.length));
+  const factorOf = ({ name, partitions }: Pick<TopicDescription, 'name' | 'partitions'>): number =>
+    Math.min(
+      ...partitions.map((partition) => {
+        // A minimum below the setting is the number of replicas without those being added.
+        const required = requiredOf(name, partition);
+        return required < (minIsr.get(name) ?? 1) ? required : partition.replicas.length;
+      }),
+    );
   const single = topics.filter((topic) => factorOf(topic) === 1).map(({ name }) => name);
   const strict = topics
     .filter((topic) => factorOf(topic) > 1 && (minIsr.get(topic.name) ?? 1) >= factorOf(topic))
@@ -173,16 +184,17 @@ export function fragileTopics(
     findings.push({
       check: 'partitions',
       verdict: 'warning',
-      message: `${single.length} topics have one replica and become unavailable if their broker fails: ${shortList(single)}`,
-      remedy: 'raise their replication factor with streamkeeper topic set-replication-factor',
+      message: `${countTopics(single, 'has', 'have')} one replica and will be unavailable if that broker fails: ${shortList(single)}`,
+      remedy: 'raise the replication factor with streamkeeper topic set-replication-factor',
     });
   }
   if (strict.length > 0) {
     findings.push({
       check: 'partitions',
       verdict: 'warning',
-      message: `${strict.length} topics need all their replicas for acks=all: ${shortList(strict)}`,
-      remedy: 'lower min.insync.replicas below the replication factor, so that one broker can be down',
+      message: `${countTopics(strict, 'needs all its', 'need all their')} replicas for acks=all: ${shortList(strict)}`,
+      remedy:
+        'raise the replication factor with streamkeeper topic set-replication-factor, so that one broker can be down; or lower min.insync.replicas, at the risk of losing acknowledged records that fewer brokers hold',
     });
   }
   return findings;

@@ -30,12 +30,18 @@ export async function readMinIsrLookup(
     const move = moves?.get(partitionKey({ topic, partition }));
     return effectiveMinIsr(configuredOf(topic) ?? 1, replicas, move?.addingReplicas);
   };
-  const isAnyBelow = topics.some(({ name, partitions }) =>
-    partitions.some((state) => state.leader >= 0 && state.isr.length < lookup(name, state)),
+  const below = topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter((state) => state.leader >= 0 && state.isr.length < lookup(name, state))
+      .map(({ partition }) => ({ topic: name, partition })),
   );
   try {
-    if (isAnyBelow)
-      moves = await admin.listPartitionReassignments({ timeoutMs: REASSIGNMENTS_TIMEOUT_MS, ...options });
+    if (below.length > 0)
+      moves = await admin.listPartitionReassignments({
+        partitions: below,
+        timeoutMs: REASSIGNMENTS_TIMEOUT_MS,
+        ...options,
+      });
   } catch (error) {
     // Without a controller or Describe on the cluster, all replicas count, so no problem is hidden.
     if (!(error instanceof KafkaError)) throw error;

@@ -81,7 +81,9 @@ export async function factsOf(clusters: Clusters, topics: readonly TopicDescript
       if (!replica.isFuture) sizes.set(`${broker} ${partitionKey(replica)}`, replica.sizeBytes);
   const entriesOf = (name: string): readonly ConfigEntry[] =>
     unlessFailed(configs.get(`TOPIC:${name}`))?.entries ?? [];
-  const requiredOf = await readMinIsrLookup(admin, topics, (name) => minIsrOf(entriesOf(name)), { signal });
+  // Only the controller lists reassignments.
+  const asked = unreachable.some((id) => id === admin.cluster.metadata.controllerId) ? [] : topics;
+  const requiredOf = await readMinIsrLookup(admin, asked, (name) => minIsrOf(entriesOf(name)), { signal });
   return topics.map((topic) => {
     const partitions = topic.partitions.map(({ partition, leader, replicas, isr }): PartitionRow => {
       const key = partitionKey({ topic: topic.name, partition });

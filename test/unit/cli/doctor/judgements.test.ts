@@ -144,12 +144,15 @@ describe('partitions', () => {
       ['strict', 2],
       ['good', 2],
     ]);
-    const messages = fragileTopics(topics, minIsr, 3).map(({ message }) => message);
+    const messages = fragileTopics(topics, minIsr, 3, () => 2).map(({ message }) => message);
     assert.deepEqual(messages, [
-      '1 topics have one replica and become unavailable if their broker fails: single',
-      '1 topics need all their replicas for acks=all: strict',
+      '1 topic has one replica and will be unavailable if that broker fails: single',
+      '1 topic needs all its replicas for acks=all: strict',
     ]);
-    assert.deepEqual(fragileTopics(topics, minIsr, 1), []);
+    assert.deepEqual(
+      fragileTopics(topics, minIsr, 1, () => 2),
+      [],
+    );
     assert.deepEqual(
       missingBrokers(topics, [1, 2]).map(({ message }) => message),
       ['broker 3 is offline and holds replicas of 1 partitions'],

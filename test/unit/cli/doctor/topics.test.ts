@@ -67,7 +67,7 @@ describe("doctor's check of internal topics", () => {
     [
       'too few brokers for the default transaction log are a warning',
       { configs: transactions, isDefault: true },
-      [/^warning .*transactions cannot be used/],
+      [/^warning .*transactions cannot be used.*-> start any stopped brokers/],
     ],
   ] as const) {
     it(rule, async () => assertFindings(await check(state), expected));
@@ -82,6 +82,25 @@ describe("doctor's check of internal topics", () => {
 });
 
 describe("doctor's check of min.insync.replicas", () => {
+  it('asks only about partitions below it, and judges a moving topic by its original replicas', async () => {
+    const config = { 'min.insync.replicas': '2' };
+    const listPartitionReassignments = async ({ partitions }: { partitions: unknown }) => {
+      assert.deepEqual(partitions, [{ topic: 'moving', partition: 0 }]);
+      return new Map([['moving-0', { addingReplicas: [2] }]]);
+    };
+    const admin = fakeAdmin(
+      { topics: { moving: { isr: [1] }, strict: {} }, configs: { moving: config, strict: config } },
+      { listPartitionReassignments },
+    );
+    assertFindings(await checkPartitions(admin, [1, 2]), [
+      /broker 2 leads no partition/,
+      /^problem .*under-replicated: moving-0 -> wait for any reassignment/,
+      /1 topic has fewer replicas .*: moving -> .*refuse it during a reassignment/,
+      /1 topic has one replica .*: moving ->/,
+      /1 topic needs all its replicas for acks=all: strict -> raise .*losing acknowledged records/,
+    ]);
+  });
+
   for (const [rule, listPartitionReassignments, expected] of [
     [
       'does not count a replica that is being added',
