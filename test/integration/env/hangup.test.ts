@@ -59,18 +59,21 @@ describe('a terminal that closes', { skip: process.platform !== 'linux' && 'need
 });
 
 describe('a signal during a shutdown', () => {
-  function stopping(t: TestContext) {
+  function stopping(t: TestContext, first: NodeJS.Signals = 'SIGTERM') {
     useExperimental(() => t.mock.timers.enable({ apis: ['setTimeout'] }));
     t.mock.method(console, 'error', () => undefined);
     const forced: string[] = [];
+    const stop = t.mock.fn();
     t.after(
       onStopSignal(
-        () => true,
-        assert.fail,
+        () => stop.mock.callCount() > 0,
+        stop,
         (signal) => forced.push(signal),
       ),
     );
-    return { forced, send: (signal: NodeJS.Signals) => process.listeners(signal).at(-1)?.(signal) };
+    const send = (signal: NodeJS.Signals) => process.listeners(signal).at(-1)?.(signal);
+    send(first);
+    return { forced, send };
   }
 
   it('forces the exit 30 s after the first repeated SIGTERM', (t) => {
@@ -83,7 +86,19 @@ describe('a signal during a shutdown', () => {
     assert.deepEqual(forced, ['SIGTERM']);
   });
 
-  it('forces the exit immediately on SIGINT', (t) => {
+  it('takes a SIGINT within 1 s of the first for the same key press', (t) => {
+    let nowMs = 0;
+    t.mock.method(performance, 'now', () => nowMs);
+    const { forced, send } = stopping(t, 'SIGINT');
+    nowMs = 999;
+    send('SIGINT');
+    assert.equal(forced.length, 0);
+    nowMs = 1000;
+    send('SIGINT');
+    assert.deepEqual(forced, ['SIGINT']);
+  });
+
+  it('forces the exit immediately on SIGINT after SIGTERM', (t) => {
     const { forced, send } = stopping(t);
     send('SIGINT');
     assert.deepEqual(forced, ['SIGINT']);
