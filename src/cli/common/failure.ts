@@ -2,6 +2,7 @@ import { NO_SPACE_REMEDY } from '../../base/disk-reserve.ts';
 import { errorCodeText } from '../../base/error-message.ts';
 import { isError } from '../../base/realm.ts';
 import { handleHangup } from '../../env/node/hangup.ts';
+import { enablePortProbes } from '../../env/node/port-probe.ts';
 import { allowClosedOutput } from '../../env/node/standard-output.ts';
 
 /** An error that the user can fix. It is printed as one line without a stack trace, with exit code 1. */
@@ -66,10 +67,11 @@ export async function runCommand(
   }
 }
 
-/** Prepares a command for the end of its terminal or of its output's reader. */
+/** Prepares a command for the end of its terminal or of its output's reader, and for taken ports. */
 export function prepareProcess(): void {
   allowClosedOutput(endUnprinted);
   handleHangup();
+  enablePortProbes(process.platform);
 }
 
 /** Exits if output cannot be written, as on a full disk, so that the result is not silently incomplete. */
