@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { Workspace } from '../../tools/workspace.ts';
 import { changedLines } from '../mutation/changed-lines.ts';
+import { unlessInstalled } from '../support/system-features.ts';
 
-const skip = spawnSync('git', ['--version']).status !== 0 && 'git is not installed';
+const skip = unlessInstalled('git');
 
 test('mutate --since draws from edited lines and new files of src, not from renamed or deleted ones', {
   skip,

@@ -79,7 +79,9 @@ function seconds(ms) {
 
 /** Which source files the arguments select. Paths are relative to the repository, with forward slashes. */
 function selection(args) {
-  const words = args.filter((arg) => !arg.startsWith('-')).map((word) => word.replace(/\.[jt]s$/, ''));
+  const words = args
+    .filter((arg) => !arg.startsWith('-'))
+    .map((word) => word.replaceAll(sep, '/').replace(/\.[jt]s$/, ''));
   const hasWord = (path) => words.length === 0 || words.some((word) => path.includes(word));
   const hasSeedsLeft = (path) => !IS_FULL_RUN && shows(join(ROOT, path), SWEEP_SIGN);
   const isInCommand = (path) =>

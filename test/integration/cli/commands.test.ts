@@ -21,14 +21,14 @@ describe('commands about topics, groups and configurations', () => {
   });
   const directory = mkdtempSync(join(tmpdir(), 'commands-'));
 
-  const run = async (command: string, line: string) => {
+  const run = async (command: string, line: string, ...paths: string[]) => {
     const at = cluster.broker.bootstrapServers;
     const args = line.replaceAll('{zk}', cluster.zookeeper.address).split(' ');
     const where = line.includes('{zk}') ? [] : ['--bootstrap-server', at];
-    return runScript(launcher(`${command}.sh`), [...where, ...args]);
+    return runScript(launcher(`${command}.sh`), [...where, ...args, ...paths]);
   };
-  const shown = async (command: string, line: string) => {
-    const { code, stdout, stderr } = await run(command, line);
+  const shown = async (command: string, line: string, ...paths: string[]) => {
+    const { code, stdout, stderr } = await run(command, line, ...paths);
     assert.equal(code, 0, stderr + stdout);
     return stdout;
   };
@@ -90,12 +90,12 @@ describe('commands about topics, groups and configurations', () => {
   it('reads offsets from a file saved by a spreadsheet, and names an invalid line', async () => {
     await shown('kafka-topics', '--create --topic planned');
     const file = join(directory, 'plan.csv');
-    const reset = `--reset-offsets --group planners --from-file ${file} --execute`;
+    const reset = '--reset-offsets --group planners --execute --from-file';
     writeFileSync(file, '\uFEFFplanned,0,0\r\n');
-    assert.match(await shown('kafka-consumer-groups', reset), /^planners +planned +0 +0 *$/m);
+    assert.match(await shown('kafka-consumer-groups', reset, file), /^planners +planned +0 +0 *$/m);
     writeFileSync(file, 'topic,partition,offset\nplanned,0,0\n');
     assert.match(
-      await shown('kafka-consumer-groups', reset),
+      await shown('kafka-consumer-groups', reset, file),
       /plan\.csv, line 1: this is a header line: remove it/,
     );
   });
@@ -122,7 +122,8 @@ describe('commands about topics, groups and configurations', () => {
     const ended = once(child, 'close');
     const [started, report] = (await reported).split('\n');
     child.kill('SIGINT');
-    assert.deepEqual(await ended, [130, null]);
+    // On Windows, `kill` ends a process without running its signal handlers.
+    assert.deepEqual(await ended, process.platform === 'win32' ? [null, 'SIGINT'] : [130, null]);
     assert.match(started ?? '', /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}: verification process is started$/);
     assert.match(report ?? '', /: max lag is 0 for partition compared-[01] at offset 0 among 2 partitions$/);
   });

@@ -12,10 +12,13 @@ import { startCluster, type TestCluster } from '../../../src/testkit/index.ts';
 import { callConnect } from '../../../tools/peers/connect.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { builtPath } from '../../support/built.ts';
 import { differences, recordedSession, runRestSession } from '../../support/connect/rest-session.ts';
+import { unlessSymbolicLinks } from '../../support/system-features.ts';
 
 describe('the REST API of Connect', () => {
-  const workspace = new Workspace('connect-rest');
+  // The path in a config provider's reference cannot have a colon, so on Windows it must be on the current drive.
+  const workspace = new Workspace('connect-rest', process.platform === 'win32' ? builtPath('.') : undefined);
   let cluster: TestCluster;
   before(async () => {
     cluster = await startCluster();
@@ -61,7 +64,7 @@ describe('the REST API of Connect', () => {
     assert.match(deletion, /Connector \.\. not found/);
   });
 
-  it('hides secrets, keeps those that are sent back masked, and confines files', async () => {
+  it('hides secrets, keeps those that are sent back masked, and confines files', async (t) => {
     const leaky = sinkConnector({
       name: 'Leaky',
       config: { pin: password(), url: string('') },
@@ -70,10 +73,9 @@ describe('the REST API of Connect', () => {
       },
     });
     const [files, secrets] = [workspace.dir('files'), workspace.dir('secrets')];
+    const pinIn = (name: string) => `\${file:${secrets.replace(/^\w:/, '')}/${name}:pin}`;
     workspace.file('secrets/db', 'pin=from-the-file');
     const outside = workspace.file('files-outside', 'pin=outside');
-    for (const directory of [files, secrets]) symlinkSync(outside, join(directory, 'link'));
-    symlinkSync(`${outside}.new`, join(files, 'dangling'));
     await using connect = await worker(
       'secrets',
       { plugins: [leaky], allowedPaths: [files] },
@@ -111,19 +113,23 @@ describe('the REST API of Connect', () => {
       text('PUT', '/connectors/b/config', { ...config, name: 'b', ...changes });
     assert.match(await put({ pin: shown.pin }), /400.*pin has the placeholder/);
 
-    assert.match(await put({ pin: `\${file:${secrets}/db:pin}` }), /"pin":"\$\{file:/);
+    assert.match(await put({ pin: pinIn('db') }), /"pin":"\$\{file:/);
     assert.match(await failed('b'), /cannot use \[hidden\]/);
-    assert.match(await put({ pin: `\${file:${secrets}/link:pin}` }), /400.*pin: .*outside the allowed/);
     assert.match(await put({ 'consumer.override.config.providers': 'file' }), /400.*worker's properties/);
     assert.match(await put({ 'consumer.override.ssl.truststore.location': outside }), /400.*--allow-path/);
-    for (const file of [
-      outside,
-      `${files}/../files-outside`,
-      `${files}/link`,
-      `${files}/dangling`,
-      `${secrets}/db`,
-    ])
+    for (const file of [outside, `${files}/../files-outside`, `${secrets}/db`])
       assert.match(await put({ 'connector.class': 'FileStreamSink', file }), /400.*file: .*--allow-path/);
+    await t.test(
+      'refuses symbolic links that leave the allowed paths',
+      { skip: unlessSymbolicLinks() },
+      async () => {
+        for (const directory of [files, secrets]) symlinkSync(outside, join(directory, 'link'));
+        symlinkSync(`${outside}.new`, join(files, 'dangling'));
+        assert.match(await put({ pin: pinIn('link') }), /400.*pin: .*outside the allowed/);
+        for (const file of [`${files}/link`, `${files}/dangling`])
+          assert.match(await put({ 'connector.class': 'FileStreamSink', file }), /400.*file: .*--allow-path/);
+      },
+    );
     assert.match(await put({ 'connector.class': outside }), /500.*no plugin .*--plugin/);
     assert.match(await put({ 'errors.deadletterqueue.topic.name': 't' }), /400.*own dead letters/);
 

@@ -9,6 +9,7 @@ import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { builtPath } from '../../support/built.ts';
 import { useExperimental } from '../../support/experimental.ts';
+import { unlessInstalled, unlessLinux } from '../../support/system-features.ts';
 
 /** Runs a program in a terminal, and closes that at its first output. Resolves to the program's exit code. */
 async function closeTerminalOf(t: TestContext, program: string): Promise<string> {
@@ -35,7 +36,7 @@ async function closeTerminalOf(t: TestContext, program: string): Promise<string>
   return until('the exit code', () => (existsSync(file) && readFileSync(file, 'utf8')) || undefined);
 }
 
-describe('a terminal that closes', { skip: process.platform !== 'linux' && 'needs script(1)' }, () => {
+describe('a terminal that closes', { skip: unlessLinux('script -c') || unlessInstalled('script') }, () => {
   it('does not interrupt a shutdown', async (t) => {
     const program = `
       const close = () => new Promise((resolve) => {

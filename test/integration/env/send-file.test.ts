@@ -15,12 +15,13 @@ import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { NodeNet } from '../../../src/env/node/node-net.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { builtUrl } from '../../support/built.ts';
+import { unlessLinux } from '../../support/system-features.ts';
 
 /** More than the buffers of two sockets hold. */
 const CONTENT = randomBytes(32 * 1024 * 1024);
 
 describe('a file that is sent without being read', {
-  skip: process.platform !== 'linux' || cLibrary.get() === undefined,
+  skip: unlessLinux('sendfile(2)') || (cLibrary.get() === undefined && 'koffi is not installed'),
 }, () => {
   let workspace: Workspace;
   let file: DiskFile;

@@ -1,5 +1,6 @@
 import { after, before, describe, it } from 'node:test';
 import { ensureBuilt } from '../built.ts';
+import { unlessInstalled, unlessLinux } from '../system-features.ts';
 import { IS_ROOT, openLauncher } from './launcher.ts';
 import { broker, PROGRAMS, type Program } from './programs.ts';
 import { WAYS, type Way } from './ways.ts';
@@ -16,7 +17,7 @@ function outcomeOf({ event, stops }: Way): string {
 
 /** Defines tests for the selected rows of the launch table. */
 export function describeLaunches(isSelected: (program: Program, way: Way) => boolean): void {
-  describe('launching', { skip: process.platform !== 'linux' && 'needs /proc', concurrency: 3 }, () => {
+  describe('launching', { skip: unlessLinux('/proc') || unlessInstalled('script'), concurrency: 3 }, () => {
     let launcher: Awaited<ReturnType<typeof openLauncher>>;
     before(async () => {
       ensureBuilt();

@@ -11,6 +11,7 @@ import { openSinkTest, openSourceTest } from '../../../src/connect/testing/test-
 import type { Env } from '../../../src/env/env.ts';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { unlessLinux } from '../../support/system-features.ts';
 
 const file = '/data.csv';
 const CSV = { file, format: 'csv' };
@@ -135,7 +136,7 @@ describe('CSV files', () => {
     assert.deepEqual(env.disk.readFile(file).toString().split('\n').sort(), ['', '0', '1', 'a']);
   });
 
-  it('the disk tells a writer of a file from a reader', { skip: process.platform !== 'linux' }, async (t) => {
+  it('the disk tells a writer of a file from a reader', { skip: unlessLinux('/proc') }, async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'writer-'));
     t.after(() => rmSync(directory, { recursive: true }));
     const [disk, path] = [new NodeDisk(), join(directory, 'in')];

@@ -1,4 +1,4 @@
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path/posix';
 import { parseSync } from 'rolldown/utils';
 import { withCurrentInternals } from './helper-edits.ts';
 import { FIXTURES, PUBLIC_BY_OTHER_NAME } from './scope.ts';

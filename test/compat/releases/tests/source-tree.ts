@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join, posix, sep } from 'node:path';
 import { parseSync } from 'rolldown/utils';
 
 /** An exported name. Paths are relative to the root of a checkout. */
@@ -29,7 +29,7 @@ export class SourceTree {
   list(folder: string, suffix: string): string[] {
     return readdirSync(join(this.root, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith(suffix))
-      .map((name) => join(folder, name))
+      .map((name) => posix.join(folder, name.replaceAll(sep, '/')))
       .sort();
   }
 
@@ -42,7 +42,7 @@ export class SourceTree {
     if (!existsSync(join(this.root, path))) return found;
     const entries = parseSync(path, this.read(path)).module.staticExports.flatMap((each) => each.entries);
     for (const { moduleRequest, importName, exportName, isType } of entries) {
-      const source = moduleRequest && this.exportsOf(join(dirname(path), moduleRequest.value));
+      const source = moduleRequest && this.exportsOf(posix.join(posix.dirname(path), moduleRequest.value));
       const name = exportName.name ?? 'default';
       const declared: Export = source?.get(importName.name ?? '') ?? { path, name };
       if (exportName.kind === 'None') for (const entry of source ?? []) found.set(...entry);

@@ -9,6 +9,7 @@ import { parseBegin } from '../../../../src/cli/subcommands/record-range.ts';
 import { UsageError } from '../../../../src/cli/subcommands/subcommand.ts';
 import { recordJson } from '../../../../src/clients/kafka/consumer/record-json.ts';
 import type { ConsumerRecord } from '../../../../src/clients/kafka/consumer/state/consumer-record.ts';
+import { unlessInstalled } from '../../../support/system-features.ts';
 
 const record: ConsumerRecord = {
   topic: 't',
@@ -96,13 +97,13 @@ describe('completion', () => {
   program.command('doctor');
 
   it('bash completes nested subcommands and options', {
-    skip: spawnSync('bash', ['--version']).status !== 0 && 'bash is not installed',
+    skip: unlessInstalled('bash'),
   }, () => {
     const complete = (...words: string[]) => {
       const line = ['prog', ...words].map((word) => `'${word}'`).join(' ');
       const ask = `COMP_WORDS=(${line}); COMP_CWORD=${words.length}; _prog; echo "\${COMPREPLY[@]}"`;
       const script = `${completionScript(program, 'bash')}\n${ask}`;
-      return spawnSync('bash', ['-c', script], { encoding: 'utf8' }).stdout.trim();
+      return spawnSync('bash', { input: script, encoding: 'utf8' }).stdout.trim();
     };
     assert.equal(complete(''), 'topic doctor --help');
     assert.equal(complete('topic', 'l'), 'list ls');
