@@ -1,4 +1,4 @@
-# The unit tests, and smoke tests of the tarball, the wheels and the jars, on each operating system. Nothing is published.
+# The README's `npm ci && npm test`, and smoke tests of the tarball, the wheels and the jars, on each operating system. Nothing is published.
 # `.ci/run` is the full check, and needs Linux.
 name: Platforms
 
@@ -36,9 +36,10 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - name: Install and build
-        run: npm ci && npm run build
+      - name: Install and test
+        run: npm ci && npm test
       - name: Install the packed package in a new project
+        if: ${{ !cancelled() }}
         run: |
           mkdir ../smoke
           npm pack --pack-destination ../smoke
@@ -47,10 +48,8 @@ jobs:
           npm install ./streamkeeper-*.tgz
           npx --no -- streamkeeper --version
       - name: Run the smoke program
-        run: node dist/test/compat/platforms/main.js ../smoke
-      - name: Run the unit tests
         if: ${{ !cancelled() }}
-        run: npm test -- test/unit/
+        run: node dist/test/compat/platforms/main.js ../smoke
 
   bindings:
     name: Wheels and jars on ${{ matrix.os }}
