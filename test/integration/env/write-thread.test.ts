@@ -45,7 +45,7 @@ it('a write that fails in the write thread rejects with the code and the path', 
   const { disk, files, writes } = await withBacklog(t);
   const path = files[0]?.path ?? '';
   const readOnly = disk.open(path, 'read');
-  t.after(() => readOnly.close());
+  files.push(readOnly);
   writes.resetCalls();
   await assert.rejects(async () => writeAsync(readOnly, [Buffer.from('x')], 0), {
     code: /EBADF|EPERM/,
