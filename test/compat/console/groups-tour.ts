@@ -26,14 +26,18 @@ export const groupsTour: Tour = {
       clientId: HOSTILE.html,
       groupProtocol: make === 'Apache 3.9' ? 'classic' : 'consumer',
       autoOffsetReset: 'earliest',
+      enableAutoCommit: false,
     });
     consumer.subscribe(topic);
     await consumer.records().next();
+    await consumer.commit([{ topic, partition: 0, offset: 10 }]);
+    const partialLag = page.getByText('lag omits 1 partition without an offset');
 
     await open(`topic?name=${topic}&tab=groups`);
     await page.getByRole('link', { name: 'mailer' }).click();
     await page.getByRole('link', { name: 'Members' }).click();
     await rowWith(page, 'invoices: 0, 1').waitFor();
+    await partialLag.waitFor();
     await look('group-members');
 
     for (const [id, offset] of [
@@ -48,6 +52,8 @@ export const groupsTour: Tour = {
 
     await open('groups');
     await rowWith(page, 'billing').waitFor();
+    await rowWith(page, 'mailer').filter({ has: partialLag }).waitFor();
+    assert.equal(await rowWith(page, 'tax-').filter({ has: partialLag }).count(), 0);
     await look('groups');
     await page.getByRole('link', { name: 'billing' }).click();
     await page.getByRole('button', { name: 'Reset offsets' }).click();
