@@ -4,6 +4,7 @@ import { groupsTour } from './groups-tour.ts';
 import { overviewTour } from './overview-tour.ts';
 import { pictureTour } from './picture-tour.ts';
 import { recordFormatsTour } from './record-formats-tour.ts';
+import { recordSearchTour } from './record-search-tour.ts';
 import { recordsTour } from './records-tour.ts';
 import { schemasTour } from './schemas-tour.ts';
 import { timelineTour } from './timeline-tour.ts';
@@ -19,6 +20,7 @@ export const allTours: readonly Tour[] = [
 
   recordsTour,
   recordFormatsTour,
+  recordSearchTour,
 
   groupsTour,
   timelineTour,

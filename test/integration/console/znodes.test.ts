@@ -125,6 +125,8 @@ test('a search takes its text literally, and ends at its limit', async () => {
   assert.deepEqual((await found({ path: '/hay', by: 'data', text: 'needle (1+' })).hits, [
     { path: '/hay/straw7', excerpt: 'a Needle (1+1)' },
   ]);
+  await zk.setData('/hay/straw8', '{"port":9092}');
+  assert.equal((await found({ path: '/hay', by: 'data', text: '"port": 9092' })).hits.length, 1);
   const { hits, end } = await found({ path: '/hay', by: 'name', text: 'straw' });
   assert.deepEqual([hits.length, end], [500, 'limit']);
   await assert.rejects(found({ path: '/nowhere', by: 'name' }), { code: 'NONODE' });

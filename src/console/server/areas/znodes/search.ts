@@ -15,7 +15,9 @@ export async function* search(
   { path: root, by, text }: Taken<typeof znodeCalls.searchZnodes>,
 ): AsyncGenerator<SearchProgress> {
   const { clock } = tree.zk.env;
-  const wanted = new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+  const literal = text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  // The page shows JSON with a space after each name, which the data may not have.
+  const wanted = new RegExp(by === 'data' ? literal.replaceAll('": ', '": ?') : literal, 'i');
   const hitOf = async ({ path, data, children }: Visited): Promise<ZnodeHit | undefined> => {
     if (by === 'name') return wanted.test(path.slice(path.lastIndexOf('/') + 1)) ? { path } : undefined;
     if (by === 'contenders') {
