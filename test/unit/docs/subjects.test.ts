@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { exampleOf, subjectLinks } from '../../support/docs/subjects.ts';
 import { ROOT } from '../../support/paths.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -17,6 +18,15 @@ describe('the page of subjects', () => {
         folders: folders.replaceAll('`', '').split(', '),
       };
     });
+
+  it('links each subject to an example that has output and no hidden code', () => {
+    assert.notEqual(subjectLinks().length, 0);
+    for (const link of subjectLinks()) assert.doesNotThrow(() => exampleOf(link));
+  });
+
+  it('may not link a section that has nothing to run', () => {
+    assert.throws(() => exampleOf('subjects.md#kafka'), /no command or program with its output/);
+  });
 
   it('names an existing source folder for each subject', () => {
     assert.notEqual(rows.length, 0);
