@@ -72,8 +72,8 @@ describe('the REST API of Connect', () => {
         throw new Error(`cannot use ${pin} at ${url}`);
       },
     });
-    const [files, secrets] = [workspace.dir('files'), workspace.dir('secrets')];
-    const pinIn = (name: string) => `\${file:${secrets.replace(/^\w:/, '')}/${name}:pin}`;
+    const [files, secrets] = [workspace.dir('files'), workspace.dir('secrets').replace(/^\w:/, '')];
+    const pinIn = (name: string) => `\${file:${secrets}/${name}:pin}`;
     workspace.file('secrets/db', 'pin=from-the-file');
     const outside = workspace.file('files-outside', 'pin=outside');
     await using connect = await worker(
