@@ -22,7 +22,10 @@ const reusedCompressor = new OptionalModule('node:zlib', () => {
 
 export function compressGzip(bytes: Buffer, level: number = constants.Z_DEFAULT_COMPRESSION): Buffer {
   const mayReuse = level === constants.Z_DEFAULT_COMPRESSION && bytes.length <= MAX_REUSED_BYTES;
-  return (mayReuse ? reusedCompressor.get()?.(bytes) : undefined) ?? gzipSync(bytes, { level });
+  const member = (mayReuse ? reusedCompressor.get()?.(bytes) : undefined) ?? gzipSync(bytes, { level });
+  // zlib names the operating system in this byte of the header. With 3 (Unix), the header is the same everywhere.
+  member[9] = 3;
+  return member;
 }
 
 function newDecompressor(): ReusedZlib {
