@@ -1,5 +1,7 @@
 import { strict as assert } from 'node:assert';
+import { sep } from 'node:path';
 import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { ConfigError } from '../../../src/base/config-keys/config-error.ts';
 import type { SaslServer } from '../../../src/security/sasl/common/exchange.ts';
 import {
@@ -46,7 +48,11 @@ test('JAAS files are read, or refused, as by the JDK', () => {
   const properties = new Map(Object.entries({ known: 'k', blank: '' }));
   for (const { text, entries } of golden.files) {
     const parsed = entriesOr(() => parseJaasFile(text, 'jaas.conf', properties).get('A') ?? []);
-    assert.deepEqual({ text, entries: parsed }, { text, entries });
+    // The entries were recorded on Linux, where the placeholder for the file separator gives a slash.
+    const expected = JSON.parse(JSON.stringify(entries), (_, value) =>
+      typeof value === 'string' && /\$\{\/\}/.test(text) ? value.replace('/', sep) : value,
+    );
+    assert.deepEqual({ text, entries: parsed }, { text, entries: expected });
   }
 });
 
@@ -154,7 +160,10 @@ for (const [index, { mechanism, jaas, settings, jwks, cases }] of golden.listene
       serverKey: Buffer.of(0),
       iterations: 4096,
     };
-    const all = { ...settings, ...(jwks === null ? {} : withJwks('file:/jwks.json')) };
+    const all = {
+      ...settings,
+      ...(jwks === null ? {} : withJwks(`file:${pathToFileURL('/jwks.json').pathname}`)),
+    };
     const listener = listenerWith(env, mechanism, jaas, all, () => ({ credential }));
     await listener.prepare?.();
     listener.close?.();
