@@ -1,11 +1,11 @@
 import { singles } from './brokers.ts';
 import { clusterBed, clusterProduce } from './clusters.ts';
 import { consumeCold } from './java-loads.ts';
-import { APACHE, BASELINE, FLOOR, OURS, withApache } from './makes.ts';
+import { APACHE, BASELINE, FLOOR, OURS, OURS_ON_20, withApache } from './makes.ts';
 import { type BarGroup, barChart } from './plot.ts';
 import { baselineTable, compared } from './section.ts';
 import { consumeLarge, produceLarge, produceSmall } from './single.ts';
-import { EMPTY_NODE, idleMemory, nodeStarts, ready, readyOnNode24, serverStarts } from './starts.ts';
+import { EMPTY_NODE, idleMemory, nodeStarts, ready, serverStarts } from './starts.ts';
 import { type Figure, format, markdown, median, medianCell, type Samples, spreadCell } from './table.ts';
 
 const PICTURE = 'curves/headline.svg';
@@ -19,12 +19,7 @@ interface Row {
 }
 
 const ROWS: readonly Row[] = [
-  {
-    figure: ready,
-    label: `start to ready, Node ${Number.parseInt(process.versions.node, 10)}`,
-    reference: EMPTY_NODE,
-  },
-  { figure: readyOnNode24, label: readyOnNode24.name, reference: EMPTY_NODE },
+  { figure: ready, label: ready.name, reference: EMPTY_NODE },
   { figure: idleMemory, label: 'idle RSS', reference: EMPTY_NODE },
   { figure: cold, label: "consume 1 KB, Apache's tool, cold", reference: APACHE },
   { figure: produceLarge.figures[0], label: 'produce 1 KB, warm', reference: APACHE },
@@ -47,8 +42,9 @@ function readmeTable(samples: Samples): string {
     const value = median(samples.of(figure, side));
     return figure.unit === 'ms' ? `${(value / 1000).toFixed(1)} s` : `${Math.round(value)} ${figure.unit}`;
   };
-  const rows = README_ROWS.map(([label, figure]) => [label, cell(figure, APACHE), cell(figure, OURS)]);
-  return markdown(['Measure', APACHE, OURS], rows);
+  const sides = [APACHE, OURS, OURS_ON_20];
+  const rows = README_ROWS.map(([label, figure]) => [label, ...sides.map((side) => cell(figure, side))]);
+  return markdown(['Measure', APACHE, OURS, 'On Node 20'], rows);
 }
 
 function table(samples: Samples, rows: readonly Row[], side: string): string {
@@ -61,9 +57,19 @@ function table(samples: Samples, rows: readonly Row[], side: string): string {
     const medians = [APACHE, reference === EMPTY_NODE ? EMPTY_NODE : FLOOR, side].map((each) =>
       medianCell(samples.of(figure, each)),
     );
-    return [label, figure.unit, ...medians, result, `${above.length}`];
+    return [
+      label,
+      figure.unit,
+      ...medians,
+      result,
+      medianCell(samples.of(figure, `${side} on Node 20`)),
+      `${above.length}`,
+    ];
   });
-  return markdown(['measure', 'unit', APACHE, `${FLOOR} or ${EMPTY_NODE}`, side, 'result', 'turns'], cells);
+  return markdown(
+    ['measure', 'unit', APACHE, `${FLOOR} or ${EMPTY_NODE}`, side, 'result', 'on Node 20', 'turns'],
+    cells,
+  );
 }
 
 function chart(samples: Samples, rows: readonly Row[]): string {
@@ -81,8 +87,7 @@ function chart(samples: Samples, rows: readonly Row[]): string {
 
 export const headline = compared({
   marker: 'headline',
-  peers: withApache.peers,
-  install: (toolbox) => Promise.all([toolbox.apache(), toolbox.node()]),
+  ...withApache,
   steps: [
     ...nodeStarts,
     ...singles.steps(consumeLarge, produceLarge, produceSmall, consumeCold(cold, 500_000)),

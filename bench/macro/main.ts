@@ -18,7 +18,9 @@ import { headline } from './headline.ts';
 import { image } from './image.ts';
 import { cleanUpOnSignal } from './interruption.ts';
 import { latency } from './latency/measure-latency.ts';
+import { OtherServers } from './makes.ts';
 import { metrics } from './metrics-cost.ts';
+import { nodeExecutable, rerunOn } from './node-versions.ts';
 import { Tool } from './program.ts';
 import { withLatencyRows } from './readme-rows.ts';
 import { replayedRequests, requests } from './requests/measure-requests.ts';
@@ -34,7 +36,7 @@ import { threeHosts } from './three-hosts.ts';
 import type { Job } from './turns.ts';
 
 const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--baseline DIR]
-                        [--no-apache] [--resume FILE] [--write]
+                        [--node VERSION] [--with-node-20] [--no-apache] [--resume FILE] [--write]
   --curves    how both implementations scale with partitions, connections, groups and znodes
   --stalls    how long a large operation on a Streamkeeper server delays other clients; only the import needs Java
   --rounds    measured turns of each load (default 3 to 11, depending on the load)
@@ -45,6 +47,9 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
               runs only if it is selected
   --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed;
               not with --curves or --stalls
+  --node      runs the servers, and all other Node programs, on this version of npm's package node, such as 26
+  --with-node-20  the servers, and those of --baseline, also take turns on Node 20; the tables headline and latency
+              show their figures, and need them for --write
   --no-apache omits Apache's servers; only for the tables hosts and latency, and not with --write
   --resume    takes the paired turns that an earlier run has saved in .cache/bench, and measures only the other loads
   --write     writes each completely measured table to docs/reference/benchmarks.md or docs/internals/measurements.md,
@@ -74,16 +79,11 @@ const tables = [
 /** Needs root, so it runs only if `--only` selects it. */
 const onRequest = [image];
 
-/** Runs the servers of another checkout. */
-class BaselineToolbox extends Toolbox {
-  override readonly root: string;
-
-  constructor(directory: string) {
-    super();
-    this.root = resolve(process.env.INIT_CWD ?? '.', directory);
-    if (!existsSync(join(this.root, 'dist/bundle')))
-      throw new Error(`--baseline ${directory} is not a built checkout: run \`npm ci\` there`);
-  }
+function baselineIn(directory: string): Toolbox {
+  const root = resolve(process.env.INIT_CWD ?? '.', directory);
+  if (!existsSync(join(root, 'dist/bundle')))
+    throw new Error(`--baseline ${directory} is not a built checkout: run \`npm ci\` there`);
+  return new OtherServers(root, process.execPath);
 }
 
 function matches(name: string, text: string): boolean {
@@ -167,6 +167,8 @@ async function main(): Promise<number> {
       quick: { type: 'boolean', default: false },
       only: { type: 'string' },
       baseline: { type: 'string' },
+      node: { type: 'string' },
+      'with-node-20': { type: 'boolean', default: false },
       'no-apache': { type: 'boolean', default: false },
       resume: { type: 'string' },
       write: { type: 'boolean', default: false },
@@ -181,7 +183,7 @@ async function main(): Promise<number> {
   const rounds = roundsOf(values.rounds);
   if (values.baseline !== undefined && (values.curves || values.stalls))
     throw new Error('--baseline does not work with --curves or --stalls: run them in each checkout');
-  const baseline = values.baseline === undefined ? undefined : new BaselineToolbox(values.baseline);
+  const baseline = values.baseline === undefined ? undefined : baselineIn(values.baseline);
   const wanted = values.only?.toLowerCase().split(/,(?!000)/);
   const chosen = (name: string): boolean => wanted?.some((text) => matches(name, text)) ?? true;
   const isChosen = ({ name }: { readonly name: string }): boolean => chosen(name);
@@ -195,11 +197,20 @@ async function main(): Promise<number> {
   const hasApache = !values['no-apache'];
   if (!hasApache && (values.write || sections.some((section) => ![threeHosts, latency].includes(section))))
     throw new Error('--no-apache needs --only with rows of hosts or latency, and does not work with --write');
+  const showsNode20 = (section: Section): boolean => [headline, latency].includes(section);
+  if (values['with-node-20'] && !sections.some(showsNode20))
+    throw new Error('--with-node-20 needs rows of the tables headline or latency');
+  if (!values['with-node-20'] && written.some(showsNode20))
+    throw new Error('--write needs --with-node-20 for the tables headline and latency');
   const toolbox = new Toolbox();
+  const node = await nodeExecutable(toolbox, values.node ?? process.versions.node);
+  if (node !== process.execPath) return rerunOn(node);
+  const node20 = values['with-node-20'] ? await nodeExecutable(toolbox, '20') : undefined;
   const conditions = {
     product: PRODUCT,
     machine: MACHINE,
     baseline: baseline?.root,
+    node20,
     hasApache,
     rounds,
     quick,
@@ -219,7 +230,7 @@ async function main(): Promise<number> {
   const workspace = new Workspace();
   cleanUpOnSignal();
   try {
-    const job = { toolbox, baseline, hasApache, workspace, rounds, quick, chosen, ...results };
+    const job = { toolbox, baseline, node20, hasApache, workspace, rounds, quick, chosen, ...results };
     const failed = await measureAll(sections, job, written);
     if (failed.length > 0) console.error(`Failed tables: ${failed.join(', ')}`);
     return failed.length > 0 ? 1 : 0;

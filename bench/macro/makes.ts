@@ -1,12 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Kind } from '../../tools/peers/ensemble.ts';
-import { type Toolbox, versions } from '../../tools/peers/toolbox.ts';
+import { Toolbox, versions } from '../../tools/peers/toolbox.ts';
 import { Bed, type Defer } from './bed.ts';
 import type { Job, Side } from './turns.ts';
 
 export const APACHE = 'Apache';
 export const OURS = 'Streamkeeper';
 export const BASELINE = 'baseline';
+export const OURS_ON_20 = 'Streamkeeper on Node 20';
+export const BASELINE_ON_20 = 'baseline on Node 20';
 export const FLOOR = 'floor';
 
 /** Of their lines in plots. */
@@ -24,11 +26,27 @@ export interface Make extends Side {
   readonly toolbox: Toolbox;
 }
 
+/** Runs the servers of another checkout, or on another Node. */
+export class OtherServers extends Toolbox {
+  override readonly root: string;
+  override readonly serverNode: string;
+
+  constructor(root: string, serverNode: string) {
+    super();
+    this.root = root;
+    this.serverNode = serverNode;
+  }
+}
+
 /** Apache is last, because its JVMs still compile for a while after their start. */
-export function makesOf({ toolbox, baseline, hasApache }: Job): Make[] {
+export function makesOf({ toolbox, baseline, node20, hasApache }: Job): Make[] {
+  const ours = (name: string, checkout: Toolbox | undefined, node: string | undefined): Make[] =>
+    checkout && node ? [{ name, kind: 'ours', toolbox: new OtherServers(checkout.root, node) }] : [];
   return [
     { name: OURS, kind: 'ours', toolbox },
-    ...(baseline === undefined ? [] : [{ name: BASELINE, kind: 'ours', toolbox: baseline } as const]),
+    ...ours(BASELINE, baseline, process.execPath),
+    ...ours(OURS_ON_20, toolbox, node20),
+    ...ours(BASELINE_ON_20, baseline, node20),
     ...(hasApache ? [{ name: APACHE, kind: 'apache', toolbox } as const] : []),
   ];
 }

@@ -1,6 +1,6 @@
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import type { Shared, Step } from './bed.ts';
-import { APACHE, BASELINE, OURS } from './makes.ts';
+import { APACHE, BASELINE, BASELINE_ON_20, OURS, OURS_ON_20 } from './makes.ts';
 import { type Columns, comparison, type Figure } from './table.ts';
 import type { Job } from './turns.ts';
 
@@ -56,8 +56,10 @@ export function compared(section: Compared): Section {
   };
 }
 
-export function baselineTable({ samples }: Job, figures: readonly Figure[]): string | undefined {
+export function baselineTable({ samples, node20 }: Job, figures: readonly Figure[]): string | undefined {
   const measured = figures.filter((figure) => samples.of(figure, BASELINE).length > 0);
   if (measured.length === 0) return undefined;
-  return comparison(samples, measured, { sides: [BASELINE, OURS], ratios: [[OURS, BASELINE]] });
+  const ratios: [string, string][] = [[OURS, BASELINE]];
+  if (node20 !== undefined) ratios.push([OURS_ON_20, BASELINE_ON_20]);
+  return comparison(samples, measured, { sides: ratios.flatMap((pair) => pair.toReversed()), ratios });
 }

@@ -1,7 +1,6 @@
 /** Loads about a cold start. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../tools/peers/process.ts';
 import { Bed, type Step } from './bed.ts';
 import { newDirectory, startSingle } from './brokers.ts';
 import { javaTurn } from './java-loads.ts';
@@ -15,21 +14,31 @@ import { residentMegabytes } from './usage.ts';
 export const EMPTY_NODE = 'empty Node';
 
 export const ready: Figure = { name: 'start to ready', unit: 'ms' };
-export const readyOnNode24: Figure = { name: 'start to ready, Node 24', unit: 'ms' };
 export const idleMemory: Figure = { name: 'memory idle', unit: 'MiB' };
 const firstProduce: Figure = { name: 'produce 1 KB, servers just started', unit: 'MB/s' };
 
 interface NodeProgram extends Side {
-  readonly args: readonly string[];
+  readonly command: readonly string[];
 }
 
 const nodePrograms = new Bed<NodeProgram>(async (job) => [
-  { name: EMPTY_NODE, args: ['-e', 'console.log("Ready"); setTimeout(() => {}, 60_000)'] },
+  {
+    name: EMPTY_NODE,
+    command: [process.execPath, '-e', 'console.log("Ready"); setTimeout(() => {}, 60_000)'],
+  },
   ...makesOf(job)
     .filter(({ kind }) => kind === 'ours')
     .map(({ name, toolbox }) => ({
       name,
-      args: [join(toolbox.root, 'bin/streamkeeper'), 'start', '--zookeeper-port', '0', '--kafka-port', '0'],
+      command: [
+        toolbox.serverNode,
+        join(toolbox.root, 'bin/streamkeeper'),
+        'start',
+        '--zookeeper-port',
+        '0',
+        '--kafka-port',
+        '0',
+      ],
     })),
 ]);
 
@@ -51,33 +60,21 @@ async function whenReady(
   }
 }
 
-function startUp(figure: Figure, nodeOf: (job: Job) => Promise<string | undefined>): Load<NodeProgram> {
-  return {
-    figures: [figure],
-    plan: { warmUps: 2, turns: 11 },
-    async prepare({ args }, job) {
-      const node = await nodeOf(job);
-      if (node === undefined) return undefined;
-      const command = [node, ...args];
-      // The code cache is written after the "Ready" line, where a turn kills the process.
-      await whenReady(job, command, () => settle().then(() => 0));
-      return { turn: async () => [await whenReady(job, command, (tookMs) => tookMs)] };
-    },
-  };
-}
-
-/** Undefined on a platform for which the toolbox has no Node 24. */
-async function node24({ toolbox }: Job): Promise<string | undefined> {
-  const { node } = await toolbox.node();
-  return (await run(node, ['--version'])).stdout.startsWith('v24.') ? node : undefined;
-}
+const startUp: Load<NodeProgram> = {
+  figures: [ready],
+  plan: { warmUps: 2, turns: 11 },
+  async prepare({ command }, job) {
+    // The code cache is written after the "Ready" line, where a turn kills the process.
+    await whenReady(job, command, () => settle().then(() => 0));
+    return { turn: async () => [await whenReady(job, command, (tookMs) => tookMs)] };
+  },
+};
 
 /** `streamkeeper start` beside an empty Node process. */
 export const nodeStarts: readonly Step[] = nodePrograms.steps(
-  startUp(ready, async () => process.execPath),
-  startUp(readyOnNode24, node24),
-  simpleLoad(idleMemory, COLD, ({ args }, job) =>
-    whenReady(job, [process.execPath, ...args], async (_, pid) => {
+  startUp,
+  simpleLoad(idleMemory, COLD, ({ command }, job) =>
+    whenReady(job, command, async (_, pid) => {
       await settle();
       return residentMegabytes({ pids: [pid] });
     }),

@@ -8,6 +8,8 @@ export interface Job {
   readonly toolbox: Toolbox;
   /** Starts the servers of another checkout, as a further side. */
   readonly baseline: Toolbox | undefined;
+  /** The executable of Node 20, if the servers also take turns on it. */
+  readonly node20: string | undefined;
   readonly hasApache: boolean;
   readonly workspace: Workspace;
   /** Replaces the number of measured turns of each load. */

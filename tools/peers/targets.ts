@@ -38,7 +38,7 @@ export async function startOurs(toolbox: Toolbox, options: OursOptions): Promise
   mkdirSync(options.data, { recursive: true });
   const overrides = { 'group.initial.rebalance.delay.ms': '0', ...options.overrides };
   const daemon = new Daemon(
-    process.execPath,
+    toolbox.serverNode,
     [
       join(toolbox.root, 'bin/streamkeeper'),
       'start',
@@ -123,7 +123,7 @@ export async function startOurZooKeeper(toolbox: Toolbox, options: ZooKeeperOpti
     zooCfg(options),
   ];
   const logFile = join(options.workspace.path, `zookeeper-${options.port}.log`);
-  return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
+  return ready(new Daemon(toolbox.serverNode, args, { logFile, env: options.env }), /^Ready in /m);
 }
 
 /** Starts only our broker, with the standard command. */
@@ -133,7 +133,7 @@ export async function startOurBroker(toolbox: Toolbox, options: BrokerOptions): 
     serverProperties(options),
   ];
   const logFile = join(options.workspace.path, `kafka-${options.port}.log`);
-  return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
+  return ready(new Daemon(toolbox.serverNode, args, { logFile, env: options.env }), /^Ready in /m);
 }
 
 /** Apache ZooKeeper alone. */
