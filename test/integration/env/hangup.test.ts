@@ -74,6 +74,7 @@ describe('a signal during a shutdown', () => {
     );
     const send = (signal: NodeJS.Signals) => process.listeners(signal).at(-1)?.(signal);
     send(first);
+    t.after(() => assert.equal(stop.mock.callCount(), 1));
     return { forced, send };
   }
 
