@@ -4,6 +4,7 @@ import {
   cooperativeStickyAssignor,
   stickyAssignor,
 } from '../../../../../../src/clients/kafka/consumer/assignors/sticky.ts';
+import { Units } from '../../../../../../src/clients/kafka/consumer/assignors/sticky-input.ts';
 
 for (const assignor of [stickyAssignor(), cooperativeStickyAssignor()]) {
   it(`${assignor.name} gives no partition to a member whose subscription is empty`, () => {
@@ -27,3 +28,21 @@ for (const assignor of [stickyAssignor(), cooperativeStickyAssignor()]) {
     }
   });
 }
+
+it('a sticky assignor looks up each partition only a few times when subscriptions differ', (t) => {
+  const partitions = Array.from({ length: 60 }, (_, partition) => ({ partition, replicaRacks: [] }));
+  const topics = new Map([
+    ['t', partitions],
+    ['u', partitions.slice(0, 2)],
+  ]);
+  const ownedPartitions = partitions.map(({ partition }) => ({ topic: 't', partition }));
+  const common = { groupInstanceId: null, userData: null, generationId: 1, rackId: null };
+  const members = [
+    { ...common, memberId: 'old', topics: ['t'], ownedPartitions },
+    { ...common, memberId: 'new', topics: ['t', 'u'], ownedPartitions: [] },
+  ];
+  const lookups = t.mock.method(Units.prototype, 'of').mock;
+  const shares = cooperativeStickyAssignor().assign({ topics, members });
+  assert.equal(shares.get('old')?.partitions.length, 31);
+  assert.ok(lookups.callCount() <= 3 * partitions.length, `${lookups.callCount()} lookups`);
+});
