@@ -20,7 +20,8 @@ import {
 import type { Draft } from '../../../src/wire/kafka/schema/index.ts';
 import { adminOf } from '../../support/kafka/admin-broker.ts';
 import { type NewTopicDraft, newTopic, scenario } from '../../support/kafka/admin-scenario.ts';
-import { callHandler } from '../../support/kafka/call-handler.ts';
+import { callHandler, requestContext } from '../../support/kafka/call-handler.ts';
+import { fake } from '../../support/kafka/rule-tables.ts';
 
 const createTopics = { request: CreateTopicsRequest, response: CreateTopicsResponse };
 const deleteTopics = { request: DeleteTopicsRequest, response: DeleteTopicsResponse };
@@ -294,6 +295,27 @@ scenario('partitions cannot be added to what is not there, nor taken away', asyn
   }
   assert.equal((await grow('t', 3, [{ brokerIds: [1] }]))?.results[0]?.errorCode, ErrorCode.NONE);
 });
+
+scenario(
+  'DeleteTopics marks topics concurrently, and charges the quota in request order',
+  async ({ admin }) => {
+    const topicNames = ['c', 'a', 'b'];
+    const topics = topicNames.map((name, index) => newTopic(name, { numPartitions: index + 1 }));
+    await callHandler(createTopicsHandler(admin), createTopics, 7, { topics, timeoutMs: 5000 });
+    const charged: number[] = [];
+    const mayMutate = (partitions: number) => charged.push(partitions) <= 2;
+    const response = deleteTopicsHandler(admin).handle(
+      { topics: [], topicNames: ['c', ...topicNames], timeoutMs: 5000 },
+      requestContext(fake({ apiVersion: 5, meter: { mayMutate } })),
+    );
+    assert.deepEqual(charged, [1, 2, 3], 'no topic waits for the previous one');
+    await response;
+    assert.deepEqual(
+      topicNames.filter((name) => admin.metadata.image.topic(name) !== undefined),
+      ['b'],
+    );
+  },
+);
 
 scenario('deleting what does not exist', async ({ admin }) => {
   const unknownId = 'Bjv0gMjFRrS1EkfKZmOutg';
