@@ -165,7 +165,7 @@ export class LogReport {
 
   /** The files come first: a znode that is newer than a directory marks that directory as an older copy. */
   private async markLogDirs(brokerEpoch: number): Promise<void> {
-    const logDirs = await this.deps.logs.writeBrokerEpoch(brokerEpoch);
+    const logDirs = await this.deps.logs.checkpoints.writeBrokerEpoch(brokerEpoch);
     // If every write has failed, the broker stops, and its directories are still the ones that it last used.
     if (this.abort.signal.aborted || logDirs === 0) return;
     this.directories = { brokerEpoch, logDirs };

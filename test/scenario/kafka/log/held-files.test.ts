@@ -33,7 +33,7 @@ for (const [platform, logDir] of [
       const manager = await loadedManager(host.env, options);
       const log = manager.getOrCreate(PARTITION, { isNew: true, topicId: undefined });
       log.appendAsLeader(testBatch({ count: 3 }), 0);
-      manager.checkpointHighWatermarks();
+      manager.checkpoints.writeHighWatermarks();
       await sim.advance(100);
       await action({ sim, host, manager, log });
       assert.deepEqual(manager.offlineLogDirs, offline);
@@ -47,7 +47,7 @@ for (const [platform, logDir] of [
         let ticks = 0;
         host.env.timers.every(100, () => ticks++);
         log.updateHighWatermark(3);
-        manager.checkpointHighWatermarks();
+        manager.checkpoints.writeHighWatermarks();
         await sim.advance(5500);
         assert.match(host.env.disk.readFile(checkpoint).toString(), /^t 0 3$/m);
         assert.ok(ticks >= 54, `${ticks} timers ran`);
@@ -58,7 +58,7 @@ for (const [platform, logDir] of [
         async ({ sim, host, manager, log }) => {
           holdOpen(sim, host, checkpoint, 60_000, 'delete');
           log.updateHighWatermark(3);
-          manager.checkpointHighWatermarks();
+          manager.checkpoints.writeHighWatermarks();
           await sim.advance(11_000);
         },
         [logDir],

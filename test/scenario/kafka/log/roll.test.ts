@@ -135,7 +135,7 @@ describe('truncated records stay removed after a flush and a power loss', () => 
     },
     async 'when a roll follows a truncation by recovery'(bed) {
       await bed.log.flush();
-      await bed.manager().lowerRecoveryPoint(bed.log);
+      await bed.manager().checkpoints.lowerRecoveryPoint(bed.log);
       const file = bed.open(0);
       file.write([Buffer.alloc(100, 0xff)], file.size());
       file.syncNow();

@@ -257,7 +257,7 @@ describe('a follower whose log was truncated below its recovery point', () => {
     for (const value of 'abc') cluster.node(1).append(value);
     await cluster.until('it has all', () => node.log.logEndOffset === 3);
     await node.log.flush();
-    node.logManager.checkpointRecoveryPoints();
+    node.logManager.checkpoints.writeRecoveryPoints();
     await cluster.run(10);
     node.partition.truncateTo(1);
     cluster.elect(2);
@@ -274,7 +274,7 @@ describe('a follower whose log was truncated below its recovery point', () => {
     await cluster.until('it has all', () => node.log.logEndOffset === 3);
     await node.log.flush();
     const recoveryPoint = () => node.disk.readFile('/data/recovery-point-offset-checkpoint').toString();
-    node.logManager.checkpointRecoveryPoints();
+    node.logManager.checkpoints.writeRecoveryPoints();
     await cluster.run(10);
     assert.equal(recoveryPoint(), '0\n1\nt 0 3\n');
     node.partition.truncateTo(1);
@@ -290,7 +290,7 @@ describe('a follower whose log was truncated below its recovery point', () => {
     for (const value of 'abc') cluster.node(1).append(value);
     await cluster.until('it has all', () => node.log.logEndOffset === 3);
     await node.log.flush();
-    node.logManager.checkpointRecoveryPoints();
+    node.logManager.checkpoints.writeRecoveryPoints();
     await cluster.run(10);
     node.partition.truncateTo(1);
     node.disks.isOutOfDescriptors = true;

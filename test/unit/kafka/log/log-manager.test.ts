@@ -175,7 +175,7 @@ describe('log manager', () => {
     assert.throws(() => log.appendAsLeader(testBatch(), 1), namesRemedy);
     await assert.rejects(log.flush(), namesRemedy);
     await assert.rejects(fresh.flush(), namesRemedy);
-    manager.checkpointHighWatermarks();
+    manager.checkpoints.writeHighWatermarks();
     env.time.advance(1);
     await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual([failures, manager.offlineLogDirs, log.segmentCount], [[], [], 1]);

@@ -152,7 +152,7 @@ describe('the log manager', () => {
     it(`closes a log in ${removal}, and removes it from the checkpoints`, async () => {
       const bed = await logBed([0], { fileDeleteDelayMs: 100 });
       const { manager, env, log } = bed;
-      await manager.lowerRecoveryPoint(log);
+      await manager.checkpoints.lowerRecoveryPoint(log);
       await manager[removal](A);
       await env.pass();
       assert.deepEqual([log.isClosed, manager.get(A)], [true, undefined]);
@@ -286,10 +286,10 @@ it('without file descriptors, the broker epoch is retried until the shutdown, an
   await env.pass();
   const timersBefore = env.time.timersSet;
   env.disks.isOutOfDescriptors = true;
-  manager.checkpointRecoveryPoints();
+  manager.checkpoints.writeRecoveryPoints();
   await env.pass();
   assert.deepEqual([env.logged.error.length, env.time.timersSet], [1, timersBefore]);
-  const written = new Outcome(manager.writeBrokerEpoch(1));
+  const written = new Outcome(manager.checkpoints.writeBrokerEpoch(1));
   await env.pass();
   assert.equal(written.value, 'waiting');
   env.disks.isOutOfDescriptors = false;

@@ -70,10 +70,10 @@ describe('the log manager', () => {
       [false, true],
     );
     await env.pass();
-    await manager.lowerRecoveryPoint(log);
-    assert.equal(await manager.writeBrokerEpoch(1), 1);
+    await manager.checkpoints.lowerRecoveryPoint(log);
+    assert.equal(await manager.checkpoints.writeBrokerEpoch(1), 1);
     env.disks.break('/b');
-    assert.equal(await manager.writeBrokerEpoch(2), 0);
+    assert.equal(await manager.checkpoints.writeBrokerEpoch(2), 0);
   });
 
   it('creates no log while a checkpoint lists an earlier one', async () => {
@@ -89,7 +89,7 @@ describe('the log manager', () => {
     await manager.shutdown();
     env.disks.callsLeft = 0;
     await manager.shutdown();
-    await manager.writeBrokerEpoch(1);
+    await manager.checkpoints.writeBrokerEpoch(1);
     assert.throws(() => manager.getOrCreate(B, NEW), /closing/);
     assert.deepEqual([manager.mayOpenLater(B, true), env.logged.error], [false, []]);
   });

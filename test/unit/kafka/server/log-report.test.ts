@@ -65,7 +65,7 @@ function startup({
     get: () => (hasLog ? { logDir: '/a', config: { flushMessages } } : undefined),
     isUnreadable: () => isUnreadable,
     mayOpenLater: () => !hasOfflineDir,
-    writeBrokerEpoch: async () => (found === null ? 0 : 1),
+    checkpoints: { writeBrokerEpoch: async () => (found === null ? 0 : 1) },
   });
   const cluster = { topics: ['t'], deletions: [] as string[], allowsUnclean: false, timesAsked: 0 };
   const topics = fake<LogReportDependencies['stores']['topics']>({

@@ -1,0 +1,93 @@
+import { LogError } from './common/log-error.ts';
+import type { LogContext } from './local/log-context.ts';
+import type { LogDirectory } from './log-directory.ts';
+import type { UnifiedLog } from './unified-log.ts';
+
+/** Writes the checkpoints of the online log directories, until the shutdown begins. */
+export class LogCheckpoints {
+  private readonly context: LogContext;
+  private readonly directories: ReadonlyMap<string, LogDirectory>;
+  private readonly isShutDown: () => boolean;
+
+  constructor(
+    context: LogContext,
+    directories: ReadonlyMap<string, LogDirectory>,
+    isShutDown: () => boolean,
+  ) {
+    this.context = context;
+    this.directories = directories;
+    this.isShutDown = isShutDown;
+  }
+
+  writeRecoveryPoints(): void {
+    void this.checkpoint((directory) => directory.writeRecoveryPoints());
+  }
+
+  /**
+   * Called after a truncation. Resolves once the recovery point is low enough for recovery to validate the
+   * records that replace the truncated ones.
+   */
+  lowerRecoveryPoint({ logDir }: UnifiedLog): Promise<void> {
+    const directory = this.directories.get(logDir);
+    const directories = directory === undefined ? [] : [directory];
+    return this.checkpoint((each) => each.writeRecoveryPoints(), directories, 'until written');
+  }
+
+  /** Like {@link lowerRecoveryPoint}, for truncations that loading has found. */
+  lowerLoadedRecoveryPoints(): Promise<void> {
+    const directories = [...this.directories.values()].filter(({ hasTruncatedLog }) => hasTruncatedLog);
+    return this.checkpoint((each) => each.writeRecoveryPoints(), directories, 'until written');
+  }
+
+  /** Called when a cleaning or truncation has moved a cleaned offset. */
+  async writeCleanedOffsets(logDir: string): Promise<void> {
+    const directory = this.directories.get(logDir);
+    if (directory === undefined || this.isShutDown()) return;
+    const { failures, descriptorRetry } = this.context;
+    const what = 'write the checkpoint of the log cleaner';
+    await descriptorRetry.run(() =>
+      failures.guardRepeatableAsync(logDir, what, () => directory.writeCleanedOffsets()),
+    );
+  }
+
+  /** Marks the online log directories as used by this start of the broker. Returns their number, or 0 if all have failed. */
+  async writeBrokerEpoch(brokerEpoch: number): Promise<number> {
+    await this.checkpoint((each) => each.writeBrokerEpoch(brokerEpoch), undefined, 'until written');
+    return [...this.directories.keys()].every((path) => this.context.failures.isOffline(path))
+      ? 0
+      : this.directories.size;
+  }
+
+  writeHighWatermarks(): void {
+    void this.checkpoint((directory) => directory.writeHighWatermarks());
+  }
+
+  writeLogStarts(): void {
+    void this.checkpoint((directory) => directory.writeLogStarts());
+  }
+
+  writeAll(directories?: readonly LogDirectory[]): Promise<void> {
+    return this.checkpoint((directory) => directory.writeAll(), directories);
+  }
+
+  /** Resolves when the write has succeeded, or has failed and been logged. */
+  private async checkpoint(
+    write: (directory: LogDirectory) => Promise<void>,
+    directories: Iterable<LogDirectory> = this.directories.values(),
+    tries: 'once' | 'until written' = 'once',
+  ): Promise<void> {
+    if (this.isShutDown()) return;
+    const { failures, descriptorRetry } = this.context;
+    const writes = Array.from(directories, async (directory) => {
+      const once = () =>
+        failures.guardRepeatableAsync(directory.path, 'write a checkpoint', () => write(directory));
+      try {
+        await (tries === 'once' ? once() : descriptorRetry.run(once));
+      } catch (error) {
+        if (!(error instanceof LogError)) throw error;
+        this.context.env.log.error(error.message);
+      }
+    });
+    await Promise.all(writes);
+  }
+}
