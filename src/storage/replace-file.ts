@@ -97,8 +97,18 @@ export async function replaceFileAside(
   content: Uint8Array,
   isWanted: () => boolean,
 ): Promise<void> {
+  await removeAsync(disk, temporaryPath(path));
+  await createFileAside(disk, path, content, isWanted);
+}
+
+/** Like {@link replaceFileAside}, where no temporary file can be left over. */
+export async function createFileAside(
+  disk: Disk,
+  path: string,
+  content: Uint8Array,
+  isWanted: () => boolean = () => true,
+): Promise<void> {
   const temporary = temporaryPath(path);
-  await removeAsync(disk, temporary);
   const file = await openAsync(disk, temporary, 'create');
   try {
     await writeAsync(file, [content], 0);

@@ -1,7 +1,9 @@
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { asideDirectoryName } from './common/directory-names.ts';
 import type { LogConfig } from './common/log-config.ts';
-import { LogError, storageError } from './common/log-error.ts';
+import { isDiskError, LogError, storageError } from './common/log-error.ts';
 import type { LogContext } from './local/log-context.ts';
+import { createLogFiles, type NewLogFiles } from './local/new-log-files.ts';
 import type { LogDirectory } from './log-directory.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
@@ -13,6 +15,10 @@ export class LogCreator {
   private readonly configFor: (topic: string) => LogConfig;
   /** The requested log directory of replicas that do not exist here yet. */
   private readonly preferredLogDirs = new Map<string, string>();
+  /** The creations off the main thread that are queued or in progress. */
+  private readonly running = new Map<string, { readonly logDir: string; readonly done: Promise<void> }>();
+  /** The log directory of each partition whose directory was created off the main thread, but that has no log yet. */
+  private readonly unfinished = new Map<string, string>();
 
   constructor(
     context: LogContext,
@@ -30,18 +36,15 @@ export class LogCreator {
     this.preferredLogDirs.set(topicPartitionKey(topicPartition), logDir);
   }
 
+  /** Creates a log on the main thread, or loads its directory if that exists. */
   create(topicPartition: TopicPartition): UnifiedLog {
     const key = topicPartitionKey(topicPartition);
     let failure: unknown;
-    const preferred = this.preferredLogDirs.get(key);
+    const candidates = this.candidates(key);
     this.preferredLogDirs.delete(key);
-    const isLive = preferred !== undefined && this.directories.has(preferred);
-    for (const logDir of isLive ? [preferred] : this.leastUsedFirst()) {
+    for (const logDir of candidates) {
       try {
-        const log = this.createIn(topicPartition, logDir, key);
-        this.logs.set(key, log);
-        this.context.env.log.info(`Created ${log.directory}`);
-        return log;
+        return this.add(key, this.createIn(topicPartition, logDir, key));
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         failure = error;
@@ -55,18 +58,106 @@ export class LogCreator {
     throw failure ?? storageError(`no log directory is online for ${key}`);
   }
 
+  /** See `LogManager.createAsync`. */
+  createAsync(
+    topicPartition: TopicPartition,
+    topicId: string | undefined,
+    isWanted: () => boolean,
+  ): Promise<void> | undefined {
+    const { env, failures, topicIdWrites } = this.context;
+    if (env.disk.createDirectoryAsync === undefined) return undefined;
+    const key = topicPartitionKey(topicPartition);
+    const running = this.running.get(key);
+    if (running !== undefined) return running.done;
+    const [logDir] = this.candidates(key);
+    if (logDir === undefined || this.directories.get(logDir)?.remembers(key)) return undefined;
+    const done = topicIdWrites(logDir)
+      .run(async () => {
+        if (!isWanted() || failures.isOffline(logDir)) return;
+        await failures.guardRepeatableAsync(logDir, `create ${logDir}/${key}`, () =>
+          this.createOffThread(topicPartition, logDir, topicId),
+        );
+      })
+      .finally(() => this.running.delete(key));
+    this.running.set(key, { logDir, done });
+    return done;
+  }
+
+  private async createOffThread(
+    topicPartition: TopicPartition,
+    logDir: string,
+    topicId: string | undefined,
+  ): Promise<void> {
+    const { disk } = this.context.env;
+    const key = topicPartitionKey(topicPartition);
+    const directory = `${logDir}/${key}`;
+    try {
+      await disk.createDirectoryAsync?.(directory);
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      // Nothing has changed on disk. `create` finds the cause, and loads the directory or tries another log directory.
+      return;
+    }
+    this.unfinished.set(key, logDir);
+    const files = await createLogFiles(disk, directory, topicId);
+    try {
+      this.add(key, this.createIn(topicPartition, logDir, key, files));
+    } catch (error) {
+      files.records.close();
+      throw error;
+    }
+  }
+
+  private add(key: string, log: UnifiedLog): UnifiedLog {
+    this.logs.set(key, log);
+    this.unfinished.delete(key);
+    this.preferredLogDirs.delete(key);
+    this.context.env.log.info(`Created ${log.directory}`);
+    return log;
+  }
+
+  /** Resolves when no creation is running. Those who started them report failures. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(Array.from(this.running.values(), ({ done }) => done));
+  }
+
+  /** The log directory in which a creation has left the partition's directory. */
+  unfinishedIn(topicPartition: TopicPartition): string | undefined {
+    return this.unfinished.get(topicPartitionKey(topicPartition));
+  }
+
+  /** Removes the directory that a failed creation has left. Returns undefined if no online log directory has one. */
+  discardUnfinished(topicPartition: TopicPartition): Promise<void> | undefined {
+    const key = topicPartitionKey(topicPartition);
+    const logDir = this.unfinished.get(key);
+    if (logDir === undefined) return undefined;
+    this.unfinished.delete(key);
+    const asideName = asideDirectoryName(topicPartition, 'delete', this.context.env.random);
+    return this.directories.get(logDir)?.discard(key, asideName, 0);
+  }
+
   /** Creates a log in the directory `name`, without adding it to the current logs. */
-  createIn(topicPartition: TopicPartition, logDir: string, name: string): UnifiedLog {
+  createIn(topicPartition: TopicPartition, logDir: string, name: string, files?: NewLogFiles): UnifiedLog {
     const directory = this.directories.get(logDir);
     if (directory === undefined) throw storageError(`log directory ${logDir} is offline`);
-    return directory.createLog(topicPartition, name, this.configFor(topicPartition.topic));
+    return directory.createLog(topicPartition, name, this.configFor(topicPartition.topic), files);
+  }
+
+  /** The log directories to try, in order. */
+  private candidates(key: string): readonly string[] {
+    const unfinished = this.unfinished.get(key);
+    // Even if it is offline: the next start would find the partition twice.
+    if (unfinished !== undefined) return [unfinished];
+    const preferred = this.preferredLogDirs.get(key);
+    return preferred !== undefined && this.directories.has(preferred) ? [preferred] : this.leastUsedFirst();
   }
 
   private leastUsedFirst(): readonly string[] {
     const logDirs = [...this.directories.keys()];
     if (logDirs.length === 1) return logDirs;
     const counts = new Map(logDirs.map((logDir) => [logDir, 0]));
-    for (const { logDir } of this.logs.values()) counts.set(logDir, (counts.get(logDir) ?? 0) + 1);
+    for (const { logDir } of [...this.logs.values(), ...this.running.values()])
+      counts.set(logDir, (counts.get(logDir) ?? 0) + 1);
     const fullness = (logDir: string): number => Number(this.context.spaceOf(logDir).isFull);
     return [...counts]
       .sort((a, b) => fullness(a[0]) - fullness(b[0]) || a[1] - b[1])

@@ -1,5 +1,4 @@
-import type { Disk } from '../../../env/disk.ts';
-import { IndexFile } from './index-file.ts';
+import type { IndexFile } from './index-file.ts';
 
 /**
  * The base class of a segment's offset index and time index. Entries hold offsets relative to `baseOffset`.
@@ -9,10 +8,10 @@ export abstract class AbstractIndex {
   protected readonly baseOffset: number;
   protected readonly maxEntries: number;
 
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, entryBytes: number) {
-    this.file = new IndexFile(disk, path, entryBytes);
+  constructor(file: IndexFile, baseOffset: number, maxBytes: number) {
+    this.file = file;
     this.baseOffset = baseOffset;
-    this.maxEntries = Math.floor(maxBytes / entryBytes);
+    this.maxEntries = Math.floor(maxBytes / file.entryBytes);
   }
 
   get entries(): number {

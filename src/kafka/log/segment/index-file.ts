@@ -78,14 +78,14 @@ export class IndexFile {
     disk: Disk,
     path: string,
     entryBytes: number,
-    { keptBytes = PAGE_BYTES, isSparse = true } = {},
+    { keptBytes = PAGE_BYTES, isSparse = true, isNew = false } = {},
   ) {
     this.isSparse = isSparse;
     this.file = new NamedFile(disk, path);
     this.entryBytes = entryBytes;
     this.pageEntries = Math.floor(PAGE_BYTES / entryBytes);
     this.keptEntries = Math.floor(keptBytes / entryBytes);
-    const size = disk.stat(path)?.size;
+    const size = isNew ? 0 : disk.stat(path)?.size;
     if (size === undefined) {
       disk.open(path, 'write').close();
       // Only its name needs a sync, and loading rebuilds a missing index.

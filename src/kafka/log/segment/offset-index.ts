@@ -3,6 +3,7 @@ import { readInt32, writeInt32 } from '../../../base/big-endian.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import { AbstractIndex } from './abstract-index.ts';
+import { IndexFile } from './index-file.ts';
 
 const ENTRY_BYTES = 8;
 /** Maximum distance of an offset from its segment's base offset. */
@@ -27,8 +28,8 @@ export interface BatchBounds {
  * int32 position, both ascending. An entry names the last offset of the batch at its position.
  */
 export class OffsetIndex extends AbstractIndex {
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number) {
-    super(disk, path, baseOffset, maxBytes, ENTRY_BYTES);
+  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, isNew = false) {
+    super(new IndexFile(disk, path, ENTRY_BYTES, { isNew }), baseOffset, maxBytes);
   }
 
   get isFull(): boolean {

@@ -4,6 +4,7 @@ import { type Int64, readInt64, writeInt64 } from '../../../base/int64.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import { AbstractIndex } from './abstract-index.ts';
+import { IndexFile } from './index-file.ts';
 
 const ENTRY_BYTES = 12;
 
@@ -17,8 +18,8 @@ export interface TimestampOffset {
  * base. An entry says that no record up to its offset is later than its timestamp.
  */
 export class TimeIndex extends AbstractIndex {
-  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number) {
-    super(disk, path, baseOffset, maxBytes, ENTRY_BYTES);
+  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, isNew = false) {
+    super(new IndexFile(disk, path, ENTRY_BYTES, { isNew }), baseOffset, maxBytes);
   }
 
   /** One entry is kept free for the last timestamp of the segment, written when it is closed. */

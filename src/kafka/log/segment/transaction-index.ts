@@ -33,11 +33,11 @@ export class TransactionIndex {
   /** Passed to the index file once it exists. */
   inBackground: InBackground | undefined;
 
-  constructor(disk: Disk, path: string, baseOffset: number) {
+  constructor(disk: Disk, path: string, baseOffset: number, isNew = false) {
     this.disk = disk;
     this.path = path;
     this.baseOffset = baseOffset;
-    if (disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES, OPTIONS);
+    if (!isNew && disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES, OPTIONS);
   }
 
   /** Undefined while there is no file. */
