@@ -116,9 +116,10 @@ export class LogCreator {
     return log;
   }
 
-  /** Resolves when no creation is running. Those who started them report failures. */
-  async settled(): Promise<void> {
-    await Promise.allSettled(Array.from(this.running.values(), ({ done }) => done));
+  /** Resolves when no creation is running in a log directory. Those who started them report failures. */
+  async settled(logDir: string): Promise<void> {
+    const running = [...this.running.values()].filter((each) => each.logDir === logDir);
+    await Promise.allSettled(running.map(({ done }) => done));
   }
 
   /** The log directory in which a creation has left the partition's directory. */
