@@ -86,11 +86,9 @@ export class IndexFile {
     this.pageEntries = Math.floor(PAGE_BYTES / entryBytes);
     this.keptEntries = Math.floor(keptBytes / entryBytes);
     const size = isNew ? 0 : disk.stat(path)?.size;
-    if (size === undefined) {
-      disk.open(path, 'write').close();
-      // Only its name needs a sync, and loading rebuilds a missing index.
-      this.markSynced();
-    }
+    if (size === undefined) disk.open(path, 'write').close();
+    // Only the name of a new file needs a sync, and loading rebuilds a missing index.
+    if (isNew || size === undefined) this.markSynced();
     this.hasPartialEntry = (size ?? 0) % entryBytes !== 0;
     this.count = Math.floor((size ?? 0) / entryBytes);
     this.persisted = this.count;
