@@ -52,7 +52,12 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: TRANSACTION_TEST, name: /cannot commit after another producer/, error: /is not fenced/ }],
-    simulation: { system: 'kafka-coordinators', seed: 11, steps: 3000, invariant: 'atomic visibility' },
+    simulation: {
+      system: 'kafka-coordinators',
+      seed: 21,
+      steps: 3000,
+      invariant: 'a producer that is fenced commits nothing',
+    },
   },
   // A new coordinator completes a transaction as its predecessor decided, instead of aborting it.
   {
@@ -73,9 +78,9 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [{ file: TRANSACTION_TEST, name: /completes decided transactions/, error: /\+ +'ABORT'/ }],
     simulation: {
       system: 'kafka-coordinators',
-      seed: 11,
+      seed: 12,
       steps: 3000,
-      invariant: 'atomic visibility',
+      invariant: 'every entry is moved once and in order',
     },
   },
   // An aborted transaction gets an ABORT marker.
@@ -88,7 +93,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         to: "statePartition, committed: committed || state !== 'PrepareCommit',",
       },
     ],
-    simulation: { system: 'kafka-coordinators', seed: 3, steps: 2500, invariant: 'atomic visibility' },
+    simulation: { system: 'kafka-coordinators', seed: 11, steps: 2500, invariant: 'atomic visibility' },
   },
   // An acquired record goes to no other member while its lock is held.
   {
