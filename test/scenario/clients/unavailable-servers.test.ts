@@ -14,8 +14,10 @@ import { logLevel } from '../../../src/clients/kafkajs/types/constants.ts';
 import { Chroot } from '../../../src/clients/zookeeper/core/path.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
+import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { withManifestTimeout } from '../../../src/streams/assignment/manifest-topic.ts';
 import { Streams, topic, topology } from '../../../src/streams/index.ts';
+import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { BrokerSimulation } from '../../support/kafka/broker-simulation.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { fake } from '../../support/kafka/rule-tables.ts';
@@ -43,8 +45,13 @@ function assertLines(lines: readonly string[], ...patterns: RegExp[]): void {
 }
 
 /** With Kafka's default session timeout, a killed broker stays in the metadata for 18 s. */
-async function withDefaultSessions(brokers: number, test: (cluster: ClusterSimulation) => Promise<void>) {
+async function withDefaultSessions(
+  brokers: number,
+  test: (cluster: ClusterSimulation) => Promise<void>,
+  interceptors: RequestInterceptor[] = [],
+) {
   const cluster = new ClusterSimulation(9, { 'zookeeper.session.timeout.ms': '18000' });
+  cluster.interceptors.push(...interceptors);
   const main = async () => {
     await cluster.startZooKeeper(2000);
     for (let id = 1; id <= brokers; id++) await cluster.startBroker(id);
@@ -276,22 +283,30 @@ describe('a broker that is killed', () => {
 });
 
 describe('a broker that accepts connections, but lets requests time out', () => {
+  // With equal timeouts, the broker's error response can arrive before the client gives up.
+  const waitLonger: RequestInterceptor = (request, { apiKey }, next) =>
+    next(apiKey === ApiKey.Produce ? { ...(request as object), timeoutMs: 30_000 } : request);
+
   it('is logged once, and again when it serves a request', async () => {
-    await withDefaultSessions(2, async (cluster) => {
-      const { sim } = cluster;
-      const options = { bootstrapServers: 'broker-1:9092', requestTimeoutMs: 2000 };
-      await using admin = new Admin(sim.host('admin').env, options);
-      await admin.createTopics([{ name: 'orders', partitions: 2, replicationFactor: 2 }]);
-      const partition = (await cluster.partitions('orders')).findIndex(({ leader }) => leader === 1);
-      await using producer = new Producer(sim.host('client').env, options);
-      await producer.send({ ...RECORD, partition });
-      // The leader waits for its follower.
-      cluster.kill(2);
-      await producer.send({ ...RECORD, partition });
-      const down = /broker-1:9092 is unavailable .* the Produce request timed out/;
-      const lines = warnings(sim).filter((line) => line.includes('broker-1'));
-      assertLines(lines, down, /broker-1:9092 is available again/);
-    });
+    await withDefaultSessions(
+      2,
+      async (cluster) => {
+        const { sim } = cluster;
+        const options = { bootstrapServers: 'broker-1:9092', requestTimeoutMs: 2000 };
+        await using admin = new Admin(sim.host('admin').env, options);
+        await admin.createTopics([{ name: 'orders', partitions: 2, replicationFactor: 2 }]);
+        const partition = (await cluster.partitions('orders')).findIndex(({ leader }) => leader === 1);
+        await using producer = new Producer(sim.host('client').env, options);
+        await producer.send({ ...RECORD, partition });
+        // The leader waits for its follower.
+        cluster.kill(2);
+        await producer.send({ ...RECORD, partition });
+        const down = /broker-1:9092 is unavailable .* the Produce request timed out/;
+        const lines = warnings(sim).filter((line) => line.includes('broker-1'));
+        assertLines(lines, down, /broker-1:9092 is available again/);
+      },
+      [waitLonger],
+    );
   });
 });
 

@@ -77,6 +77,10 @@ for (const kind of sweep(['transactional', 'plain'])) {
       await other.send({ topic: 'healthy', value: Buffer.alloc(200_000) });
       assert.ok(sim.nowMs - startMs < 100, `the write took ${sim.nowMs - startMs} ms`);
       assert.equal(buffers.length, bulk.length);
+      // The broker caches its last 8 MiB of appends, whether or not their requests wait. Replace them.
+      for (let count = 0; count < 10; count++)
+        await other.send({ topic: 'healthy', value: Buffer.alloc(900_000) });
+      assert.equal((await cluster.partitions('bulk', 1))[0]?.isr.length, 3);
       await collectGarbage();
       assert.equal(buffers.filter((buffer) => buffer.deref() !== undefined).length, 0);
       resume();
