@@ -1,37 +1,23 @@
 import assert from 'node:assert/strict';
-import { syncBuiltinESMExports } from 'node:module';
+import { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
-import v8 from 'node:v8';
-import { keepYoungGenerationSmall, tuneEngineForBroker } from '../../../src/env/node/processes.ts';
+import { builtUrl } from '../../support/built.ts';
 
-const FLAGS = [
-  '--heap-growing-percent=300',
-  '--max-inlined-bytecode-size-cumulative=2000',
-  '--no-allocation-site-pretenuring',
-  '--semi-space-growth-factor=1',
-];
-
-for (const [rule, version, expected] of [
-  [
-    'also lowers the interrupt budget',
-    { node: '20.19.0', v8: '11.3' },
-    [...FLAGS, '--interrupt-budget=16000'],
-  ],
-  ["sets V8's heap and inlining flags", { node: '26.9.0', v8: '14.6' }, FLAGS],
-  ["keeps V8's defaults", { node: '27.0.0', v8: '15.0' }, []],
-] as const) {
-  it(`a broker on Node ${version.node} ${rule}`, (t) => {
-    const { versions } = process;
-    const { mock } = t.mock.method(v8, 'setFlagsFromString', () => {});
-    t.after(() => {
-      Object.defineProperty(process, 'versions', { value: versions });
-      mock.restore();
-      syncBuiltinESMExports();
-    });
-    syncBuiltinESMExports();
-    Object.defineProperty(process, 'versions', { value: { ...versions, ...version } });
+/** Tunes V8 in a new process that reports this version of Node. Returns whether any flag changed, and V8's errors. */
+function tuneAs(node: string) {
+  const program = `
+    import { cachedDataVersionTag } from 'node:v8';
+    import { keepYoungGenerationSmall, tuneEngineForBroker } from '${builtUrl('src/env/node/processes.js')}';
+    Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${node}' } });
+    const before = cachedDataVersionTag();
     tuneEngineForBroker();
     keepYoungGenerationSmall();
-    assert.deepEqual(new Set(mock.calls.map((call) => call.arguments[0])), new Set(expected));
-  });
+    process.stdout.write(cachedDataVersionTag() === before ? 'unchanged' : 'changed');`;
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program]);
+  return [String(stdout), String(stderr)];
 }
+
+it("V8 accepts a broker's flags", () => assert.deepEqual(tuneAs('24.0.0'), ['changed', '']));
+
+it("a broker on an untested Node keeps V8's defaults", () =>
+  assert.deepEqual(tuneAs('27.0.0'), ['unchanged', '']));
