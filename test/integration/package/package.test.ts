@@ -229,6 +229,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
     assert.deepEqual(
       [...kinds].sort(),
       [
+        'CHANGELOG.md',
         'LICENSE',
         'NOTICE',
         'README.md',

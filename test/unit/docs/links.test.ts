@@ -9,7 +9,7 @@ import { ROOT } from '../../support/paths.ts';
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 describe('links of the documentation', () => {
-  for (const page of [...pagePaths(), 'CONTRIBUTING.md', 'SECURITY.md']) {
+  for (const page of [...pagePaths(), 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']) {
     it(`${page} has no broken link`, () => {
       const broken = relativeLinks(read(page)).filter(({ file, anchor }) => {
         const target = file === '' ? page : posix.join(posix.dirname(page), file);
