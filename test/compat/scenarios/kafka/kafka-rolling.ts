@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { buildRelease, RELEASES, type Release } from '../../../../tools/peers/earlier-release.ts';
+import {
+  buildRelease,
+  LAST_RELEASE,
+  RELEASES,
+  type Release,
+} from '../../../../tools/peers/earlier-release.ts';
 import type { Kind } from '../../../../tools/peers/ensemble.ts';
 import { KafkaCluster } from '../../../../tools/peers/kafka-cluster.ts';
 import { run } from '../../../../tools/peers/process.ts';
@@ -14,6 +19,8 @@ import {
 import { ClusterLoad } from '../../cluster-load.ts';
 import { ClusterTools } from '../../cluster-tools.ts';
 import { assertNoComplaints } from '../../complaints.ts';
+import { Movers } from '../../exactly-once/movers.ts';
+import { quickSettings, Stage } from '../../exactly-once/stage.ts';
 import { assertSameLogs } from '../../replica-logs.ts';
 import type { Context, Scenario } from '../../scenario.ts';
 import { scenariosOfReleases } from '../../schedule.ts';
@@ -132,6 +139,38 @@ async function upgrade(context: Context, release: Release): Promise<string> {
   }
 }
 
+/** Today's brokers create all data, so the last release opens no file that it has written itself. */
+async function goBackAndUpgrade(context: Context): Promise<string> {
+  const lastRelease = await buildRelease(context.toolbox, LAST_RELEASE);
+  const cluster = await KafkaCluster.start(context, {
+    brokers: ['ours', 'ours', 'ours'],
+    zookeeper: ['ours'],
+    config: { ...quickSettings, 'log.segment.bytes': '1048576' },
+  });
+  const stage = new Stage(context, cluster);
+  let load: ClusterLoad | undefined;
+  try {
+    await stage.createTopics([topic]);
+    load = await ClusterLoad.start(context, cluster, { topic, perSecond: 500 });
+    const movers = await Movers.start(stage, ['ours', 'java-3'], 1);
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+      for (const checkout of [lastRelease, context.toolbox.root]) {
+        context.say(`${signal}, then ${checkout === lastRelease ? 'the last release' : 'the working tree'}`);
+        for (const broker of cluster.brokers) broker.checkout = checkout;
+        await replaceAll({ context, cluster, load }, 'ours', signal);
+        await stage.caughtUp();
+      }
+    }
+    const seen = await load.finish();
+    const copied = await movers.judge();
+    await stage.killPrograms();
+    return `${seen}; in transactions, ${copied}; ${await assertSameLogs(cluster)}`;
+  } finally {
+    await load?.abort();
+    await stage.stop();
+  }
+}
+
 export const kafkaRollingScenarios: readonly Scenario[] = [
   {
     name: 'Kafka cluster, rolling replacement',
@@ -151,4 +190,11 @@ export const kafkaRollingScenarios: readonly Scenario[] = [
       run: (context) => upgrade(context, release),
     }),
   ),
+  {
+    name: `Kafka cluster, rolling downgrade to release ${LAST_RELEASE}`,
+    shows: '3 brokers go back and are upgraded again, under writes and transactions; nothing lost or doubled',
+    fullOnly: true,
+    plan: { minutes: 4 },
+    run: goBackAndUpgrade,
+  },
 ];
