@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createSchemaRegistry, type SchemaType } from '../../../src/clients/schema-registry/index.ts';
 import type { Schema } from '../../../src/connect/core/record.ts';
+import { start } from '../../../src/embedded/index.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { avroFormat } from '../../../src/formats/avro/registry/index.ts';
 import { jsonFormat } from '../../../src/formats/json/registry/index.ts';
 import { protobufFormat } from '../../../src/formats/protobuf/registry/index.ts';
+import { runInThread } from '../../support/command.ts';
 import { TYPED } from '../../support/connect/conversion-cases.ts';
 import { converterOf, fromEnvelope, toEnvelope } from '../../support/connect/conversion-plugins.ts';
 import { jsonResponse, MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
@@ -98,16 +100,33 @@ describe('converters with a schema registry', () => {
     await assert.rejects(async () => refusing.toConnect('t', bytes), /rule hide/);
   });
 
-  it('names the compatibility level and its risk when the registry refuses a schema', async (t) => {
-    server.intercept = () => jsonResponse(409, { error_code: 409, message: 'The schema is incompatible.' });
-    t.after(() => {
-      server.intercept = undefined;
-    });
-    const converter = await open('AVRO');
-    await assert.rejects(async () => converter.fromConnect('migrated', ID, { id: 1 }), {
-      code: 'INCOMPATIBLE',
-      message: /schema compatibility migrated-value --level NONE.*can break readers/,
-    });
+  it('converts a refused record after the command that its error advises', async () => {
+    const free = { zookeeper: { port: 0 }, kafka: { port: 0 } };
+    await using servers = await start({ ...free, storage: 'memory', logLevel: 'silent' });
+    const url = servers.schemaRegistryUrl ?? assert.fail();
+    const avro = () => open('AVRO', { 'schema.registry.url': url });
+    const command = async (line: string) => {
+      const { code, stderr } = await runInThread('streamkeeper', [...line.split(' '), '-r', url]);
+      assert.equal(code, 0, stderr);
+    };
+    const migrated: Schema = {
+      ...ID,
+      fields: [...(ID.fields ?? []), { name: 'gift', schema: { type: 'boolean' } }],
+    };
+    const row = { id: 2, gift: true };
+    const before = await (await avro()).fromConnect('orders', ID, { id: 1 });
+    const convert = async () => (await avro()).fromConnect('orders', migrated, row);
+
+    const refusal = await convert().then(() => assert.fail('the schema is accepted'), String);
+    const [, advice = ''] =
+      /run "streamkeeper (.*? --level NONE)", which can break readers/.exec(refusal) ?? [];
+    await command(advice);
+    const accepted = await convert();
+    await command(advice.replace('NONE', 'BACKWARD'));
+    assert.deepEqual(await convert(), accepted, 'a restarted task works with the restored level');
+    const reader = await avro();
+    assert.deepEqual({ ...((await reader.toConnect('orders', before)).value as object) }, { id: 1 });
+    assert.deepEqual({ ...((await reader.toConnect('orders', accepted)).value as object) }, row);
   });
 
   it('reads Avro from other producers', async () => {

@@ -27,7 +27,7 @@ export function notOfKind(groupId: string, kind: string, isThere: boolean): Refu
 
 /** The error for a group id that is used by a group of another type. */
 export function idTaken(groupId: string, kind: string): Refusal {
-  const message = `Group ${groupId} is not a ${kind} group. Use another group id, or delete that group.`;
+  const message = `Group ${groupId} is not a ${kind} group. Use another group id, or delete that group, which deletes its offsets.`;
   return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
 }
 
