@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createReadStream, createWriteStream } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 export interface Outcome {
   code: number | null;
@@ -121,6 +122,11 @@ export class Daemon {
   get pid(): number {
     if (this.child.pid === undefined) throw new Error('the process did not start');
     return this.child.pid;
+  }
+
+  /** Whether its program is a command of this checkout. */
+  runsFrom(checkout: string): boolean {
+    return this.child.spawnargs.some((argument) => dirname(argument) === join(checkout, 'bin'));
   }
 
   /** Resolves with the match once the output shows `pattern`; fails when the process ends first. */

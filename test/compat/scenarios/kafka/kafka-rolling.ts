@@ -158,6 +158,7 @@ async function goBackAndUpgrade(context: Context): Promise<string> {
         context.say(`${signal}, then ${checkout === lastRelease ? 'the last release' : 'the working tree'}`);
         for (const broker of cluster.brokers) broker.checkout = checkout;
         await replaceAll({ context, cluster, load }, 'ours', signal);
+        for (const { daemon } of cluster.brokers) assert.ok(daemon?.runsFrom(checkout));
         await stage.caughtUp();
       }
     }

@@ -40,6 +40,7 @@ async function replaceAll(
     next.kind = build.kind;
     next.checkout = build.checkout;
     await ensemble.boot(next);
+    if (build.kind === 'ours') assert.ok(next.daemon?.runsFrom(build.checkout ?? context.toolbox.root));
     await ensemble.serving();
     const was = next === leader ? 'the leader' : 'a follower';
     context.say(`server ${next.id}, ${was}, is ${build.name} now; ${clients.operations} operations so far`);
