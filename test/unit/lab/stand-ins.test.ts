@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import * as nodeCrypto from 'node:crypto';
 import { describe, it } from 'node:test';
 import * as nodeZlib from 'node:zlib';
+import { isFakeTimer } from '../../../src/env/fake-timers.ts';
 import { isUtf8, Buffer as PageBuffer } from '../../../src/lab/browser/node/buffer.ts';
 import * as crypto from '../../../src/lab/browser/node/crypto.ts';
 import * as zlib from '../../../src/lab/browser/node/zlib.ts';
@@ -41,9 +42,13 @@ describe("the browser's stand-ins for Node's modules", () => {
   });
 
   it('throw an error that names what they lack', () => {
-    const missing = unavailable('fs.open') as { (): void; new (): object; name: string };
-    for (const use of [() => missing(), () => new missing(), () => missing.name])
+    const missing = unavailable('fs.open') as { (): void; new (): object; native: unknown };
+    for (const use of [() => missing(), () => new missing(), () => missing.native])
       assert.throws(use, /fs\.open.*run streamkeeper lab/);
     assert.throws(() => crypto.createHash('md5'), /md5/);
+  });
+
+  it('let the check for fake timers run at load', () => {
+    assert.equal(isFakeTimer(unavailable('timers.setImmediate') as () => void), false);
   });
 });
