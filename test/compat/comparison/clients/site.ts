@@ -100,7 +100,8 @@ export class Site {
   async outage(ms: number): Promise<void> {
     this.killAll();
     await this.sim.advance(ms);
-    await Promise.all(BROKERS.map((id) => this.cluster.startBroker(id)));
+    // The first replica to return becomes the leader. In this order, each broker regains its role with every seed.
+    for (const id of [LEADER, COORDINATOR, BOOTSTRAP]) await this.cluster.startBroker(id);
   }
 
   async administer(work: (admin: Admin) => Promise<unknown>): Promise<void> {
