@@ -22,4 +22,12 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     isIntermittent: true,
     tests: ['ConsumerBounceTest.testConsumerReceivesFatalExceptionWhenGroupPassesMaxSize#2'],
   },
+  {
+    kind: 'setup',
+    reason:
+      'An interrupted consumer can close its connection without writing the request to leave the group (KAFKA-17397, KAFKA-18031).',
+    message: /Consumer did not leave the consumer group/,
+    isIntermittent: true,
+    tests: ['PlaintextConsumerTest.testCloseLeavesGroupOnInterrupt'],
+  },
 ];
