@@ -21,6 +21,15 @@ describe('links of the documentation', () => {
     });
   }
 
+  it('the manual has no link to the internals, which the package omits', () => {
+    const isInternal = (path: string) => path.startsWith('docs/internals');
+    const links = [...pagePaths(), 'CHANGELOG.md']
+      .filter((page) => /^(docs\/|README|CHANGELOG)/.test(page) && !isInternal(page))
+      .flatMap((page) => relativeLinks(read(page)).map(({ file }) => ({ page, file })))
+      .filter(({ page, file }) => isInternal(posix.join(posix.dirname(page), file)));
+    assert.deepEqual(links, []);
+  });
+
   it('the indexes list every page', () => {
     const listed = new Set(
       ['docs', 'docs/internals'].flatMap((folder) =>
