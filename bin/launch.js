@@ -25,3 +25,13 @@ module.exports = (bundle, subcommand = '') => {
     process.exitCode = 1;
   }
 };
+
+/**
+ * Requests twelve threads for each of four disks (src/env/node/thread-shares.ts). A preloaded ES module may already
+ * have started the pool with four threads. One disk must not occupy them all, so it then gets the small share.
+ */
+module.exports.sizeBrokerThreadPool = () => {
+  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
+  const mayHaveStarted = /--(import|loader|experimental[-_]loader)\b/.test(flags);
+  process.env.UV_THREADPOOL_SIZE ??= mayHaveStarted ? '16' : '48';
+};

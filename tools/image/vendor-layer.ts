@@ -31,8 +31,7 @@ const WRITABLE_DIRECTORIES = [
 ];
 
 const LAUNCHER = `#!/usr/bin/env node
-// As in kafka-server-start.
-process.env.UV_THREADPOOL_SIZE ??= "32";
+require("./launch").sizeBrokerThreadPool();
 require("./launch")("../dist/bundle/image.js", process.argv[2]);
 `;
 

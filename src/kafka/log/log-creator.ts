@@ -17,7 +17,7 @@ export class LogCreator {
   private readonly preferredLogDirs = new Map<string, string>();
   /** The creations off the main thread that are queued or in progress. */
   private readonly running = new Map<string, { readonly logDir: string; readonly done: Promise<void> }>();
-  /** The log directory of each partition whose directory was created off the main thread, but that has no log yet. */
+  /** The log directory of each partition whose directory was created, but that has no log yet. */
   private readonly unfinished = new Map<string, string>();
 
   constructor(
@@ -43,7 +43,9 @@ export class LogCreator {
     const candidates = this.candidates(key);
     this.preferredLogDirs.delete(key);
     for (const logDir of candidates) {
+      let wasMissing = false;
       try {
+        wasMissing = !this.exists(logDir, key);
         return this.add(key, this.createIn(topicPartition, logDir, key));
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
@@ -52,10 +54,21 @@ export class LogCreator {
         // The log's directory may already exist, and creating another one elsewhere would leave a duplicate
         // at the next start.
         this.preferredLogDirs.set(key, logDir);
+        // A directory that existed before may belong to a topic whose name differs in case, and must not be discarded.
+        if (wasMissing && this.exists(logDir, key)) this.unfinished.set(key, logDir);
         break;
       }
     }
     throw failure ?? storageError(`no log directory is online for ${key}`);
+  }
+
+  private exists(logDir: string, key: string): boolean {
+    const { env, failures } = this.context;
+    return failures.guardRepeatable(
+      logDir,
+      `look up ${key}`,
+      () => env.disk.stat(`${logDir}/${key}`) !== undefined,
+    );
   }
 
   /** See `LogManager.createAsync`. */
@@ -64,14 +77,14 @@ export class LogCreator {
     topicId: string | undefined,
     isWanted: () => boolean,
   ): Promise<void> | undefined {
-    const { env, failures, topicIdWrites } = this.context;
+    const { env, failures, creations } = this.context;
     if (env.disk.createDirectoryAsync === undefined) return undefined;
     const key = topicPartitionKey(topicPartition);
     const running = this.running.get(key);
     if (running !== undefined) return running.done;
     const [logDir] = this.candidates(key);
     if (logDir === undefined || this.directories.get(logDir)?.remembers(key)) return undefined;
-    const done = topicIdWrites(logDir)
+    const done = creations(logDir)
       .run(async () => {
         if (!isWanted() || failures.isOffline(logDir)) return;
         await failures.guardRepeatableAsync(logDir, `create ${logDir}/${key}`, () =>

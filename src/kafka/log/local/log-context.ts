@@ -16,7 +16,9 @@ export interface LogContext {
   readonly removals: DelayedFileDeleter;
   readonly spaceOf: (logDir: string) => DiskSpace;
   readonly flushMs: Summary;
-  /** Limits the concurrent creations of logs and writes of topic ids in a log directory. */
+  /** Limits the concurrent creations of logs in a log directory. */
+  readonly creations: (logDir: string) => ConcurrencyLimiter;
+  /** Limits the concurrent writes of topic ids in a log directory. */
   readonly topicIdWrites: (logDir: string) => ConcurrencyLimiter;
   /**
    * Runs the work of a log directory that syncs files although no request awaits it, one task at a time. A task makes one fsync

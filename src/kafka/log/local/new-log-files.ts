@@ -12,22 +12,23 @@ export interface NewLogFiles {
   readonly records: DiskFile;
 }
 
-/** Fills an empty directory off the main thread. After a failure, no call is still running and no file is open. */
+/**
+ * Fills an empty directory off the main thread. The calls run one at a time, because concurrent ones would occupy
+ * threads that only wait for the kernel's lock on the directory. After a failure, no file is open.
+ */
 export async function createLogFiles(
   disk: Disk,
   directory: string,
   topicId: string | undefined,
 ): Promise<NewLogFiles> {
-  const [records, id] = await Promise.allSettled([
-    createSegmentFiles(disk, directory),
-    topicId === undefined ? undefined : writeTopicId(disk, directory, topicId),
-  ]);
-  if (id.status === 'rejected') {
-    if (records.status === 'fulfilled') records.value.close();
-    throw id.reason;
+  const records = await createSegmentFiles(disk, directory);
+  try {
+    if (topicId !== undefined) await writeTopicId(disk, directory, topicId);
+  } catch (error) {
+    records.close();
+    throw error;
   }
-  if (records.status === 'rejected') throw records.reason;
-  return { topicId, records: records.value };
+  return { topicId, records };
 }
 
 async function createSegmentFiles(disk: Disk, directory: string): Promise<DiskFile> {
