@@ -43,32 +43,35 @@ export class LogCreator {
     const candidates = this.candidates(key);
     this.preferredLogDirs.delete(key);
     for (const logDir of candidates) {
-      let wasMissing = false;
+      // A directory that exists may belong to a topic whose name differs in case, and must not be discarded.
+      const wasMissing = !this.mayExist(`${logDir}/${key}`);
       try {
-        wasMissing = !this.exists(logDir, key);
         return this.add(key, this.createIn(topicPartition, logDir, key));
       } catch (error) {
         if (!(error instanceof LogError)) throw error;
         failure = error;
+        if (wasMissing && this.mayExist(`${logDir}/${key}`)) {
+          this.unfinished.set(key, logDir);
+          break;
+        }
         if (this.context.failures.isOffline(logDir) || error.error === 'INCONSISTENT_TOPIC_ID') continue;
         // The log's directory may already exist, and creating another one elsewhere would leave a duplicate
         // at the next start.
         this.preferredLogDirs.set(key, logDir);
-        // A directory that existed before may belong to a topic whose name differs in case, and must not be discarded.
-        if (wasMissing && this.exists(logDir, key)) this.unfinished.set(key, logDir);
         break;
       }
     }
     throw failure ?? storageError(`no log directory is online for ${key}`);
   }
 
-  private exists(logDir: string, key: string): boolean {
-    const { env, failures } = this.context;
-    return failures.guardRepeatable(
-      logDir,
-      `look up ${key}`,
-      () => env.disk.stat(`${logDir}/${key}`) !== undefined,
-    );
+  /** True also if the disk cannot tell. The creation then fails too, and reports the cause. */
+  private mayExist(directory: string): boolean {
+    try {
+      return this.context.env.disk.stat(directory) !== undefined;
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+      return true;
+    }
   }
 
   /** See `LogManager.createAsync`. */
