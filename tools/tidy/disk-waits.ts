@@ -52,6 +52,7 @@ const CUTS = 'a truncation changes segments, indexes and producers in one turn';
 /** Calls in which a stalled disk can block a serving broker. */
 const SERVING: readonly Allowance[] = [
   ['kafka/log/log-directory', 'stat list runBlocking', MAKES],
+  ['kafka/log/log-creator', 'stat', MAKES],
   ['kafka/log/open-log', 'read', MAKES],
   ['kafka/log/local/deleted-files', 'stat makeDirectory list', MAKES],
   ['kafka/log/local/log-loader', 'list', MAKES],
