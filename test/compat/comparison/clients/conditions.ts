@@ -29,6 +29,8 @@ export interface Event {
   readonly settleMs?: number;
   /** Whether the application shuts down during the event, with a message in progress. */
   readonly shutsDown?: true;
+  /** Up to so many connections are held by chance, and any smaller number is reported as this one. */
+  connectionsByChance?(cell: { readonly client: string; readonly topic: string }): number;
   /** What happens to the cluster. */
   happen?(site: Site): unknown;
   /** What a consumer does before the next message is written. */
@@ -136,7 +138,15 @@ const EVENTS = {
       await site.cluster.createTopic(ORDERS.topic, [REPLICAS, REPLICAS]);
     },
   },
-  'outage of 20 s': { happen: (site) => site.outage(20_000) },
+  'outage of 20 s': {
+    // A client that is active during the outage asks random brokers for metadata while they return, and keeps those
+    // connections. A consumer has another one to its coordinator.
+    connectionsByChance({ client, topic }) {
+      if (client === 'consumer') return BROKERS.length + 1;
+      return topic === 'busy' ? BROKERS.length : 0;
+    },
+    happen: (site) => site.outage(20_000),
+  },
   'shutdown in an outage': { shutsDown: true, happen: (site) => site.killAll() },
   'shutdown in an outage of 7 s': {
     shutsDown: true,

@@ -77,9 +77,11 @@ function startTraffic({ sim }: Site, cell: ClientsCell, write: () => Promise<unk
 }
 
 async function observeIdle(site: Site, cell: ClientsCell): Promise<Partial<Observed>> {
-  await site.sim.advance(eventOf(cell).settleMs ?? 1000);
+  const event = eventOf(cell);
+  await site.sim.advance(event.settleMs ?? 1000);
   const { requests, gateway } = site;
-  const { openConnections: connectionsHeld, sentBytes } = gateway;
+  const { openConnections, sentBytes } = gateway;
+  const connectionsHeld = Math.max(openConnections, event.connectionsByChance?.(cell) ?? 0);
   if (cell.topic === 'busy') return { connectionsHeld };
   await site.sim.advance(IDLE_MS);
   return {
