@@ -11,6 +11,14 @@ function tryWrite(descriptor: number, bytes: Uint8Array, position: number): numb
   }
 }
 
+/**
+ * This thread creates few objects, so V8 would keep about 40 MB of finished jobs until a garbage collection. Node 20
+ * cannot free them earlier.
+ */
+function free({ buffer }: Uint8Array): void {
+  (buffer as { transfer?(length: number): unknown }).transfer?.(0);
+}
+
 serveRequests(({ bytes, writes }: WriteJob) => {
   let end = 0;
   const output: number[] = [];
@@ -19,5 +27,6 @@ serveRequests(({ bytes, writes }: WriteJob) => {
     end += writes[field + 2] as number;
     output.push(tryWrite(writes[field] as number, bytes.subarray(start, end), writes[field + 1] as number));
   }
+  free(bytes);
   return { output };
 });
