@@ -289,16 +289,17 @@ export class DataTree {
     data: Buffer | null,
     change: { version: number; zxid: number; timeMs: number },
   ): DataNode | undefined {
-    const node = this.nodes.get(path);
+    let growth = 0;
+    const node = this.nodes.change(path, (node) => {
+      growth = (data === null ? 0 : data.length) - (node.data === null ? 0 : node.data.length);
+      this.treeDigest.remove(node.digest);
+      node.data = data;
+      node.stat.mtime = change.timeMs;
+      node.stat.mzxid = change.zxid;
+      node.stat.version = change.version;
+      this.countDigest(path, node);
+    });
     if (node === undefined) return undefined;
-    const growth = (data === null ? 0 : data.length) - (node.data === null ? 0 : node.data.length);
-    this.treeDigest.remove(node.digest);
-    node.data = data;
-    node.stat.mtime = change.timeMs;
-    node.stat.mzxid = change.zxid;
-    node.stat.version = change.version;
-    this.countDigest(path, node);
-    this.nodes.put(path, node);
     this.dataBytes += growth;
     this.countUsage(path, 0, growth);
     this.listener?.dataChanged(path, this.aclOf(node), change.zxid);

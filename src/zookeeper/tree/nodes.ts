@@ -76,6 +76,17 @@ export class Nodes {
       this.loose.set(path, withOwnData(node));
   }
 
+  /** Like `get` and `put`, with one lookup. `edit` must not change the tree. */
+  change(path: string, edit: (node: DataNode) => void): DataNode | undefined {
+    const slash = lastSlash(path);
+    const child = this.siblingsOf(path, slash)?.change(path.slice(slash + 1), edit);
+    if (child !== undefined) return child;
+    const node = this.looseAt(path);
+    if (node === undefined) return undefined;
+    edit(node);
+    return withOwnData(node);
+  }
+
   delete(path: string): void {
     const slash = lastSlash(path);
     if (!this.siblingsOf(path, slash)?.delete(path.slice(slash + 1)) && !this.loose.delete(path)) return;

@@ -98,12 +98,25 @@ export class Children {
 
   /** Returns false if no child has that name. */
   replace(name: string, node: DataNode): boolean {
+    const id = this.find(scratch.encode(name));
+    if (id !== NONE) this.write(id, node);
+    return id !== NONE;
+  }
+
+  /** Like `get` and `replace`, with one lookup. `edit` must not change the tree. */
+  change(name: string, edit: (node: DataNode) => void): DataNode | undefined {
+    const id = this.find(scratch.encode(name));
+    if (id === NONE) return undefined;
+    const node = this.nodeOf(id);
+    edit(node);
+    this.write(id, node);
+    return node;
+  }
+
+  private write(id: number, node: DataNode): void {
     const { records, objects } = this.store;
-    const encoded = scratch.encode(name);
-    const id = this.find(encoded);
-    if (id === NONE) return false;
+    const keptBytes = At.name + this.nameOf(id).length;
     const body = bodyOf(node);
-    const keptBytes = At.name + encoded.length;
     records.resize(id, keptBytes + (body === undefined ? 0 : packedBytes(body)), keptBytes);
     if (body === undefined) {
       objects.set(id, withOwnData(node));
@@ -111,7 +124,6 @@ export class Children {
       objects.delete(id);
       pack(body, node.digest, this.packedOf(id));
     }
-    return true;
   }
 
   delete(name: string): boolean {
