@@ -41,18 +41,19 @@ export interface Step {
   run(job: Job): Promise<void>;
 }
 
+/** Of all beds: a second run would replace the samples of some sides, which would then no longer be paired. */
+const measured = new Set<object>();
+
 /** The sides of a comparison, with their servers. */
 export class Bed<S extends Side> extends Shared<readonly S[]> {
-  private readonly measured = new Set<Load<S>>();
-
   steps(...loads: readonly Load<S>[]): Step[] {
     return loads.map((load) => ({
       bed: this,
       figures: load.figures,
       run: async (job) => {
-        if (this.measured.has(load) || load.figures.some((figure) => job.resumed.has(figure))) return;
+        if (measured.has(load) || load.figures.some((figure) => job.resumed.has(figure))) return;
         await takeTurns(job, load, await this.get(job));
-        this.measured.add(load);
+        measured.add(load);
         job.save();
       },
     }));

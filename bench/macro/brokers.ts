@@ -55,7 +55,8 @@ export async function startKraft(
   // A workspace can hold the log directories of only one KRaft cluster.
   const workspace = new Workspace();
   defer(async () => workspace.remove());
-  const options = { brokers, config: { ...brokerConfig, ...config } };
+  // The heap is Apache's default, which the brokers of 3.9 have too.
+  const options = { brokers, heap: '1g', config: { ...brokerConfig, ...config } };
   return killedLater(defer, await ApacheKraft.start(job.toolbox, workspace, options));
 }
 

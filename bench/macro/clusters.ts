@@ -7,7 +7,7 @@ import { measureFailover } from './failover.ts';
 import { endToEnd, produce } from './java-loads.ts';
 import { killedLater, settle, startEach, withApache } from './makes.ts';
 import { compared } from './section.ts';
-import { COLD, ONCE, simpleLoad, THOROUGH } from './turns.ts';
+import { COLD, FIRST_PRODUCE, ONCE, simpleLoad } from './turns.ts';
 import { residentMegabytes } from './usage.ts';
 
 const PREFIX = 'Kafka cluster';
@@ -35,7 +35,7 @@ export const clusterBed = new Bed<Cluster>((job, defer) =>
 export const clusterProduce = produce(`${PREFIX} produce 1 KB`, {
   records: 40_000,
   partitions: 6,
-  plan: THOROUGH,
+  plan: FIRST_PRODUCE,
 });
 
 const clusterSteps = clusterBed.steps(

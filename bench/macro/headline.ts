@@ -56,11 +56,18 @@ function readmeTable(samples: Samples): string {
         ? `${(medianOf(side) / 1000).toFixed(1)} s`
         : `${Math.round(medianOf(side))} ${figure.unit}`;
     const isRate = figure.unit === 'MB/s';
-    const isNewBetter = medianOf(NEW_APACHE) > medianOf(APACHE) === isRate;
-    const [apache, version] = isNewBetter ? [NEW_APACHE, versions.newKafka] : [APACHE, versions.kafka];
     // Apache's starts are not paired with Streamkeeper's.
-    const ratio = isRate ? median(samples.paired(figure, [OURS, apache])) : medianOf(OURS) / medianOf(apache);
-    return [label, `${cell(apache)} (${version})`, cell(OURS), formatRatio(ratio), cell(OURS_ON_20)];
+    const ratioTo = (side: string): number =>
+      isRate ? median(samples.paired(figure, [OURS, side])) : medianOf(OURS) / medianOf(side);
+    const isNewBetter = ratioTo(NEW_APACHE) < ratioTo(APACHE) === isRate;
+    const [apache, version] = isNewBetter ? [NEW_APACHE, versions.newKafka] : [APACHE, versions.kafka];
+    return [
+      label,
+      `${cell(apache)} (${version})`,
+      cell(OURS),
+      formatRatio(ratioTo(apache)),
+      cell(OURS_ON_20),
+    ];
   });
   return markdown(['Measure', 'The better Apache', OURS, 'Ratio', 'On Node 20'], rows);
 }

@@ -1,7 +1,7 @@
 import { versions } from '../../tools/peers/toolbox.ts';
 
 const RESTART_LABEL = 'Longest delay of a record, while one of three brokers restarts';
-const WORST_LABEL = 'The worst ratio of p99 latency with three brokers';
+const WORST_LABEL = 'p99 latency with three brokers, in the case with the worst ratio';
 /** A row of the latency table. Its times are pairs: Apache's, then Streamkeeper's. The last two are of Node 20. */
 const LATENCY_ROW =
   /^\| ([^|]+) \| \S+ \/ \S+ \| (\S+ \/ \S+) \| (\S+ \/ \S+) \| \S+ \/ \S+ \| ([\d.]+)[^|]* \| ([\d.]+)[^|]* \| (\S+) \| (\S+) \| \d+ \|$/gm;

@@ -5,12 +5,12 @@ import { APACHE, FLOOR, OURS, withApache } from './makes.ts';
 import { compared } from './section.ts';
 import { idleMemory, ready, serverStarts } from './starts.ts';
 import { tlsSteps } from './tls.ts';
-import { ONCE, simpleLoad, THOROUGH } from './turns.ts';
+import { FIRST_PRODUCE, ONCE, simpleLoad, THOROUGH } from './turns.ts';
 import { residentMegabytes } from './usage.ts';
 import { zookeeperLoads } from './zookeeper-loads.ts';
 
 export const consumeLarge = consume('consume 1 KB', { records: 300_000, plan: THOROUGH });
-export const produceLarge = produce('produce 1 KB', { records: 60_000, plan: THOROUGH });
+export const produceLarge = produce('produce 1 KB', { records: 60_000, plan: FIRST_PRODUCE });
 export const produceSmall = produce('produce 100 B', { records: 400_000, recordBytes: 100, plan: THOROUGH });
 
 const steps = [

@@ -16,6 +16,8 @@ export interface KraftOptions {
   readonly racks?: readonly string[];
   /** The release of Kafka 4. Default: the newest. */
   readonly version?: string;
+  /** The maximum heap of each broker; default `768m`. */
+  readonly heap?: string;
 }
 
 export interface KraftNode {
@@ -49,11 +51,12 @@ export class ApacheKraft {
   private readonly config: Readonly<Record<string, string>>;
   private readonly racks: readonly string[];
   private readonly version: string | undefined;
+  private readonly heap: string;
 
   private constructor(
     parts: { readonly toolbox: Toolbox; readonly workspace: Workspace },
     ports: readonly number[],
-    { config = {}, racks = [], firstId = 1, version }: KraftOptions,
+    { config = {}, racks = [], firstId = 1, version, heap = '768m' }: KraftOptions,
   ) {
     this.toolbox = parts.toolbox;
     this.workspace = parts.workspace;
@@ -63,6 +66,7 @@ export class ApacheKraft {
     this.config = config;
     this.racks = racks;
     this.version = version;
+    this.heap = heap;
   }
 
   static async start(
@@ -99,7 +103,7 @@ export class ApacheKraft {
   /** Starts a broker that is down; resolves once it serves. */
   async boot(node: KraftNode): Promise<void> {
     const logFile = join(this.workspace.path, `apache-kraft-${node.port}.log`);
-    const options = { properties: this.properties(node), logFile, heap: '768m' };
+    const options = { properties: this.properties(node), logFile, heap: this.heap };
     node.daemon = await startKraftNode(this.toolbox, options, this.version);
   }
 

@@ -15,7 +15,7 @@ it("the README's worst result is the latency row with the highest p99 ratio, als
   const first = withLatencyRows(README, latencyTable('1.33'));
   assert.match(
     first,
-    /restarts \| 1,800 ms \(3\.9\.2\) \| 300 ms \| 0\.17 \| 350 ms \|\n\| The worst.*: a replica moves \| 10\.0 ms/,
+    /restarts \| 1,800 ms \(3\.9\.2\) \| 300 ms \| 0\.17 \| 350 ms \|\n\| p99 latency.*worst ratio: a replica moves \| 10\.0 ms/,
   );
   assert.equal(
     withLatencyRows(first, latencyTable('10.00')),
