@@ -157,6 +157,13 @@ describe('doctor --records finds no damage', () => {
         assert.match(await check(cluster), ALL_INTACT);
       }));
 
+  it('if DeleteRecords moves the log start offset into a batch during the scan', () =>
+    withOrders({ ids: [1, 2] }, async (cluster, producer) => {
+      await producer.sendMany(['one', 'two', 'three'].map((value) => ({ ...orders, value })));
+      duringScan(cluster, () => cluster.admin().deleteRecords([{ ...orders, beforeOffset: COUNT + 1 }]));
+      assert.match(await check(cluster), ALL_INTACT);
+    }));
+
   it('in a follower that lags', () =>
     withOrders({}, async (cluster, producer) => {
       const { address } = cluster.host(3);

@@ -55,6 +55,17 @@ it('a full follower downloads one batch a second, and rejoins the ISR after a tr
     }
   }));
 
+it('a full follower does not log an error for each refused fetch', () =>
+  new ClusterSimulation(1, SETTINGS).run(2, async (cluster) => {
+    await cluster.createTopic(topic, [[1, 2]]);
+    await leaveFree(cluster, 2, 2 * RESERVE_BYTES);
+    for (let count = 0; count < 20; count++) await produce(cluster);
+    await cluster.sim.advance(8000);
+    assert.deepEqual((await cluster.partitions(topic))[0]?.isr, [1]);
+    const errors = cluster.sim.logLines.filter(({ level }) => level === 'error').map(({ text }) => text);
+    assert.doesNotMatch(errors.join('\n'), /Cannot replicate/);
+  }));
+
 it('a full follower downloads little while min.insync.replicas holds the high watermark back', () =>
   new ClusterSimulation(1, SETTINGS).run(2, async (cluster) => {
     const partitions = [0, 1, 2, 3, 4, 5, 6, 7];
