@@ -222,11 +222,11 @@ export class Toolbox {
     ]);
   }
 
-  /** Class path of Apache's newest MirrorMaker. */
+  /** Class path of the MirrorMaker of Kafka 4. */
   mirrorMaker(): Promise<string> {
-    return this.jars(`mirror-maker-${versions.newKafka}`, [
-      `org.apache.kafka:connect-mirror:${versions.newKafka}`,
-      `org.apache.kafka:kafka-clients:${versions.newKafka}`,
+    return this.jars(`mirror-maker-${versions.previousKafka}`, [
+      `org.apache.kafka:connect-mirror:${versions.previousKafka}`,
+      `org.apache.kafka:kafka-clients:${versions.previousKafka}`,
       'org.slf4j:slf4j-reload4j:1.7.36',
     ]);
   }
