@@ -28,7 +28,7 @@ async function useLab({ page, url, look }: Visit, picturePath: string): Promise<
   await press('Skip 25 s');
   await page.locator(`.server[data-broker="${id}"][data-state="offline"]`).waitFor();
   assert.notEqual(await controller.getAttribute('data-broker'), id);
-  await page.locator('[data-client="shop"] .warn').waitFor({ state: 'detached' });
+  await page.locator('[data-client="shop"] .warn').first().waitFor({ state: 'detached' });
   await page.locator('.lab-member .assigned', { hasText: 'orders-2' }).waitFor();
   await page.locator('[data-group="billing"][data-state="good"]').waitFor();
   await page.mouse.move(0, 0);
