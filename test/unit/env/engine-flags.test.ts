@@ -22,7 +22,9 @@ it("a broker on an untested Node keeps V8's defaults", () =>
   assert.deepEqual(tuneAs('27.0.0'), ['unchanged', '']));
 
 it('the young generation is collected early only on Node 26', () => {
-  const results = ['24.0.0', '26.0.0', '27.0.0'].map((node) => tuneAs(node, 'collectYoungGenerationEarly();'));
+  const results = ['24.0.0', '26.0.0', '27.0.0'].map((node) =>
+    tuneAs(node, 'collectYoungGenerationEarly();'),
+  );
   assert.deepEqual(results, [
     ['unchanged', ''],
     ['changed', ''],
