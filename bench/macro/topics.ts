@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { createProducer } from '../../src/clients/kafka/index.ts';
+import { until } from '../../tools/until.ts';
 import { PARTITIONS_PER_TOPIC, TIMEOUT_MS, untilKnown } from './probes.ts';
 
 const SENT_AT_ONCE = 10_000;
@@ -14,6 +15,8 @@ async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T
   const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING, requestTimeout: TIMEOUT_MS }).admin();
   await admin.connect();
   try {
+    // Apache's broker accepts clients before it knows the controller, and kafkajs does not retry then.
+    await until('a controller is known', async () => (await admin.describeCluster()).controller !== null);
     return await action(admin);
   } finally {
     await admin.disconnect();
