@@ -2,7 +2,7 @@ import { type Servers, type StartOptions, start } from '../../embedded/index.ts'
 import { closeAsCompanion, exitWithParent, isCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { javaListen } from '../../env/node/java-listen.ts';
-import { closeOnSignal, collectYoungGenerationEarly, tuneEngineForBroker } from '../../env/node/processes.ts';
+import { closeOnSignal, tuneEngineForBroker } from '../../env/node/processes.ts';
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
 import type { Broker } from '../../kafka/server/broker.ts';
@@ -148,7 +148,6 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
     },
   );
   tuneEngineForBroker();
-  collectYoungGenerationEarly();
   const commands = output.showsProgress ? await suggestedCommands() : [];
   if (commands.length > 0)
     output.remark(['\nTo produce and consume a record, run in another terminal:', ...commands].join('\n  '));
