@@ -14,6 +14,7 @@ const COMMITS = {
   9: '1f7ca0b8',
   10: 'ec7a7c85',
   11: '033113c4',
+  12: 'ad20f8691',
 } as const;
 
 export type Release = keyof typeof COMMITS;
