@@ -1,8 +1,8 @@
-/** The blocks of Chinese, Japanese and Korean characters, and full-width forms. */
-const WIDE =
-  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe4f\uff01-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]/gu;
+import { eastAsianWidth } from 'get-east-asian-width';
 
 /** The columns that text takes in a monospaced font: two for a wide character, and one for any other. */
 export function displayWidth(text: string): number {
-  return [...text].length + (text.match(WIDE)?.length ?? 0);
+  let width = 0;
+  for (const character of text) width += eastAsianWidth(character.codePointAt(0) ?? 0);
+  return width;
 }
