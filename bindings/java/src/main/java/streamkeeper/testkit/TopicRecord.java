@@ -93,7 +93,7 @@ public final class TopicRecord {
     if (record instanceof TopicRecord typed) return typed.fields;
     if (record instanceof Map<?, ?> map) {
       var parts = new LinkedHashMap<Object, Object>(map);
-      for (String name : List.of("key", "value")) parts.computeIfPresent(name, (key, content) -> Contents.encodeLeniently(content));
+      for (String name : List.of("key", "value")) parts.computeIfPresent(name, (key, content) -> Contents.encode(content));
       return parts;
     }
     if (!record.getClass().getName().startsWith("org.apache.kafka.clients.")) {

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.google.gson.Gson;
 import com.google.gson.JsonIOException;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -107,15 +106,13 @@ class RecordsTest {
   }
 
   @Test
-  void onlyATypedRecordRefusesAnObjectWhoseJsonMayBeRight() {
-    var dated = Map.of("at", new Date(0));
-    Map.of(dated, new Gson().toJson(dated), List.of(Duration.ofSeconds(1)), "[1000]",
-        List.of(new byte[1]), "[{\"$base64\":\"AA==\"}]", new Sparse(null), "{\"id\":null}",
-        new Aliased("7"), "{\"id\":\"7\"}").forEach((value, json) -> {
-          orders.produce(Map.of("value", value));
-          assertEquals(json, orders.shouldContain(Map.of("value", value)).value());
-          assertThrows(StreamkeeperException.class, () -> TopicRecord.of(value));
-        });
+  void anObjectWhoseJsonOnlyMayBeRightIsRefusedInEachFormOfRecord() {
+    for (Object value : List.of(Map.of("at", new Date(0)), List.of(Duration.ofSeconds(1)), List.of(new byte[1]),
+        new Sparse(null), new Aliased("7"))) {
+      assertThrows(StreamkeeperException.class, () -> orders.produce(Map.of("value", value)));
+      assertThrows(StreamkeeperException.class, () -> TopicRecord.of(value));
+    }
+    assertEquals(List.of(), orders.read());
   }
 
   @Test
