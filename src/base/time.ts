@@ -1,12 +1,7 @@
 import { millisecondsOf } from './duration.ts';
 
-const YEAR_FIRST = /^(\d{4})[-/.](\d\d?)[-/.](\d\d?)(?:$|[TZ, ])/i;
-const MONTH_FIRST = /^(\d\d?)[-/.](\d\d?)[-/.](\d{4}|\d\d)(?:$|,? )/;
-/** ISO 8601 allows a date without its day or month. */
-const YEAR_OR_MONTH = /^(?:\d{4}[-/]\d\d?|(?:19|20)\d\d)$/;
-/** A year beside a month's name. One of two digits comes last, as in `31 Dec 25` and `Dec 31, 25`. */
-const YEAR = /\b\d{4}\b|(?:\b\d\d?[- ][a-z]+|[a-z] \d\d?,?)[- ]\d\d(?:$|,? )/i;
-const MONTH_NAME = /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
+const YEAR_FIRST = /^(\d{4})-(\d\d)-(\d\d)(?:$|[T ])/;
+const MONTH_FIRST = /^(\d\d?)\/(\d\d?)\/(\d{4})(?:$|,? )/;
 /** Such as 202601311200, which has as many digits as the milliseconds of 1976. */
 const COMPACT_DATE = /^20\d\d(?:0[1-9]|1[0-2])[0-3]\d[0-2]\d[0-5]\d$/;
 
@@ -19,7 +14,7 @@ export function timestampOf(text: string, what: string, nowMs: number): number {
   if (text === 'now') return nowMs;
   const ago = /^-(\d.*[a-z])$/.exec(text)?.[1] ?? /^(.+) ago$/.exec(text)?.[1];
   if (ago !== undefined) return Math.max(0, Math.floor(nowMs - millisecondsOf(ago, what)));
-  const timestampMs = /^\d+$/.test(text) && !YEAR_OR_MONTH.test(text) ? epochMs(text) : dateMs(text);
+  const timestampMs = /^\d+$/.test(text) ? epochMs(text) : dateMs(text);
   if (timestampMs >= 0) return timestampMs;
   throw new RangeError(
     `${what} is '${text}', which is not a time: use a date such as 2026-01-31T12:00:00Z, ` +
@@ -38,12 +33,8 @@ function epochMs(digits: string): number {
 
 /** `Date.parse` alone finds a date in almost any text with a digit, and reads February 31 as March 3. */
 function dateMs(text: string): number {
-  if (YEAR_OR_MONTH.test(text)) return Date.parse(text);
-  const [year, month, day] = numericDate(text);
-  const isDate =
-    year === undefined || month === undefined
-      ? MONTH_NAME.test(text) && YEAR.test(text)
-      : new Date(Date.UTC(year, month - 1, day)).getUTCDate() === day;
+  const [year = 0, month = 0, day] = numericDate(text);
+  const isDate = new Date(Date.UTC(year, month - 1, day)).getUTCDate() === day;
   return isDate ? Date.parse(text) : Number.NaN;
 }
 

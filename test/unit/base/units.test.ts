@@ -32,16 +32,11 @@ test('config values are converted to the unit in their name', () => {
 
 test('a time is a date, an epoch time in any unit, or a duration before now', () => {
   const noon = Date.UTC(2026, 0, 31, 12);
-  const dates = ['2026-01-31T12:00:00Z', '2026-01-31 13:00+01:00', 'Sat Jan 31 12:00:00 UTC 2026'];
+  const dates = ['2026-01-31T12:00:00Z', '2026-01-31 13:00+01:00'];
   const epochs = [`${noon / 1000}`, `${noon}`, `${noon}000`, `${noon}000000`];
   for (const text of [...dates, ...epochs, '-1h30m', '90 min ago'])
     assert.equal(timestampOf(text, 'time', noon + 5_400_000), noon, text);
   assert.deepEqual([timestampOf('0', 'time', noon), timestampOf('now', 'time', noon)], [0, noon]);
-});
-
-test('a year and a month mean the start of that month', () => {
-  assert.equal(timestampOf('2026-02', 'time', 0), Date.UTC(2026, 1, 1));
-  assert.throws(() => timestampOf('2026-13', 'time', 0), /not a time/);
 });
 
 test('a time whose meaning would be a guess is refused', () => {
@@ -53,17 +48,12 @@ test('a time whose meaning would be a guess is refused', () => {
 test('a date may start with its month if that cannot be the day', () => {
   assert.equal(timestampOf('12/31/2025', 'time', 0), new Date(2025, 11, 31).getTime());
   assert.equal(timestampOf('12/31/2025, 1:30 PM', 'time', 0), new Date(2025, 11, 31, 13, 30).getTime());
-  assert.equal(timestampOf('1-1-2026 10:00 UTC', 'time', 0), Date.UTC(2026, 0, 1, 10));
+  assert.equal(timestampOf('1/1/2026 10:00 UTC', 'time', 0), Date.UTC(2026, 0, 1, 10));
   for (const text of ['12/11/2025', '02/31/2025', '13/13/2025', '31/12/2025', '00/13/2025'])
     assert.throws(() => timestampOf(text, 'time', 0), /not a time/, text);
 });
 
-test('a date may be a year alone, or have dots, a zone or a year of two digits', () => {
-  for (const text of ['2026', '2026-01-01Z'])
-    assert.equal(timestampOf(text, 'time', 0), Date.UTC(2026, 0, 1));
-  assert.equal(timestampOf('2026/2', 'time', 0), new Date(2026, 1, 1).getTime());
-  for (const text of ['12/31/25', '2025.12.31', '31 Dec 25', '31-Dec-25', 'Dec 31, 25'])
-    assert.equal(timestampOf(text, 'time', 0), new Date(2025, 11, 31).getTime(), text);
-  for (const text of ['3600', '01/02/26', '25/12/31', '2026.02.31', 'Dec 31 10:00'])
+test('a date needs a year of four digits, and a month and a day in digits', () => {
+  for (const text of ['2026', '2026-02', '12/31/25', '2025.12.31', '31 Dec 2025', 'Dec 31 10:00'])
     assert.throws(() => timestampOf(text, 'time', 0), /not a time/, text);
 });
