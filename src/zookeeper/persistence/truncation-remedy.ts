@@ -28,7 +28,7 @@ export async function withTruncationRemedy(
   return new PersistenceError(
     `${message}. If this server is standalone and has no newer backup, copy the log out of version-2, then truncate ${path} ` +
       `to ${offset} bytes. That loses every transaction after ${hex(loaded.lastZxid)}. It counts as a restore: stop all clients ` +
-      'before you start the server, and with Kafka, continue with step 2 of "Restore only ZooKeeper"',
+      'before you start the server, and with Kafka, mark the restore and start the brokers as in "Restore only ZooKeeper"',
     { cause: error },
   );
 }
