@@ -98,8 +98,8 @@ export interface EventPage {
   readonly dropped: number;
   /** Whether the limit left events for the next read. */
   readonly more: boolean;
-  /** The periods that the whole history does not cover. Version 0.4.0 does not send it. */
-  readonly gaps?: readonly EventGap[];
+  /** The periods that the whole history does not cover. */
+  readonly gaps: readonly EventGap[];
 }
 
 /** The events of a server's earlier processes, oldest first. */

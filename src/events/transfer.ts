@@ -47,7 +47,7 @@ export function parsePage(text: string): TransferredPage {
 
 function isPage(value: unknown): value is TransferredPage {
   if (!isObject(value)) return false;
-  const { server, cursor, dropped, withheld, events, gaps = [] } = value;
+  const { server, cursor, dropped, withheld, events, gaps } = value;
   return (
     isServer(server) &&
     isCursor(cursor) &&

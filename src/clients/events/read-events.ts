@@ -142,7 +142,7 @@ async function readServer(
     }
     // This page's cursor would skip the stored events.
     const isEarly =
-      page.cursor.startId !== cursor?.startId && page.gaps?.some(({ cause }) => cause === 'unread');
+      page.cursor.startId !== cursor?.startId && page.gaps.some(({ cause }) => cause === 'unread');
     if (isEarly && retries++ < UNREAD_RETRIES) {
       await pause(env.timers, UNREAD_RETRY_MS);
       continue;

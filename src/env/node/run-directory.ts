@@ -23,8 +23,8 @@ export interface Registration {
   readonly address: string;
   /** Authenticates a request, because all users can see a Windows pipe. */
   readonly token: string;
-  /** Requests the ports and data directories instead of a stop. Version 0.5.0 has none. */
-  readonly describeToken?: string;
+  /** Requests the ports and data directories instead of a stop. */
+  readonly describeToken: string;
 }
 
 /** `TMPDIR` is not used, because it often differs between a service and the shell that stops it. */

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeArchive } from '../../../tools/archive/archive.ts';
-import { buildRelease } from '../../../tools/peers/earlier-release.ts';
+import { buildRelease, LAST_RELEASE } from '../../../tools/peers/earlier-release.ts';
 import { run } from '../../../tools/peers/process.ts';
 import { Missing } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
@@ -42,15 +42,14 @@ function install({ say }: Context): Promise<string> {
 function upgrade({ say, toolbox }: Context): Promise<string> {
   return withArchive(async (archive, workspace) => {
     const hosts = workspace.dir('hosts');
-    // Its tutorial keeps the data inside the installation.
-    const release = await buildRelease(toolbox, 11);
+    const release = await buildRelease(toolbox, LAST_RELEASE);
     const build = [join(release, 'dist/tools/archive/main.js'), '--output', workspace.dir('release')];
     const oldArchive = lastLine((await run(process.execPath, build, { timeoutMs: 300_000 })).stdout);
-    say("upgrading hosts that release 11's tutorial has set up");
+    say("upgrading hosts that the last release's tutorial has set up");
     const earlier = await runOnHosts('upgrade.js', [release, oldArchive, archive, hosts]);
     say("upgrading hosts that today's tutorial has set up");
     const current = await runOnHosts('upgrade.js', [toolbox.root, archive, archive, hosts]);
-    return `none lost of ${earlier} from release 11, and of ${current} from this version`;
+    return `none lost of ${earlier} from release ${LAST_RELEASE}, and of ${current} from this version`;
   });
 }
 

@@ -66,7 +66,7 @@ class Server {
   gaps() {
     return this.history
       .read()
-      .gaps?.map(({ cause }) => cause)
+      .gaps.map(({ cause }) => cause)
       .join();
   }
 

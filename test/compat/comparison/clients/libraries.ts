@@ -56,10 +56,10 @@ export async function libraryOf(side: Side, api: 'facade' | 'native'): Promise<L
   return kafkaJSLibrary((env) => new facade.CompatKafka(env, config));
 }
 
-/** The idle time after which a side's real sockets send keepalive probes. Up to release 7, it is Linux's default. */
+/** The idle time after which a side's real sockets send keepalive probes. */
 export async function keepAliveMsOf(side: Side): Promise<number> {
   if (side.name === PEER) return 60_000;
-  return (await importFrom<{ KEEP_ALIVE_MS?: number }>(side, 'src/env/net.js')).KEEP_ALIVE_MS ?? 7_200_000;
+  return (await importFrom<{ KEEP_ALIVE_MS: number }>(side, 'src/env/net.js')).KEEP_ALIVE_MS;
 }
 
 function succeeds(call: Promise<unknown>): Promise<boolean> {
