@@ -12,3 +12,8 @@ const MAX_CHARACTERS = 200;
 export function shortened(text: string, max = MAX_CHARACTERS): string {
   return text.length <= max ? text : `${text.slice(0, max)}... (${text.length} characters)`;
 }
+
+/** Orders by UTF-16 code units, whatever the locale. */
+export function byText(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b);
+}

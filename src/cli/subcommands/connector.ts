@@ -1,15 +1,21 @@
 import { parseJson } from '../../base/json.ts';
-import { readConnectFiles, readTextFile } from '../../connect/rest/connector-files.ts';
-import { storedConfig, validate } from '../../console/server/areas/connectors/configs.ts';
+import { storedConfig, validate } from '../../clients/connect/configs.ts';
+import type { ConnectAddress } from '../../clients/connect/connect-address.ts';
+import { ConnectApi, undefinedIfMissing } from '../../clients/connect/connect-api.ts';
+import { ConnectApiError } from '../../clients/connect/connect-api-error.ts';
+import { connectorPath, isAddressable } from '../../clients/connect/connector-path.ts';
+import type { TaskDetails } from '../../clients/connect/connector-types.ts';
 import {
-  ConnectApi,
-  connectorPath,
-  isAddressable,
-  undefinedIfMissing,
-} from '../../console/server/areas/connectors/connect-api.ts';
-import { connectorHandlers, listConnectors } from '../../console/server/areas/connectors.ts';
-import type { ConnectAddress } from '../../console/server/common/connect-address.ts';
-import { ConsoleError } from '../../console/server/common/console-error.ts';
+  connectorOffsets,
+  deleteConnector,
+  describeConnector,
+  listConnectors,
+  resetConnectorOffsets,
+  restartConnector,
+  restartTask,
+  setConnectorState,
+} from '../../clients/connect/connectors.ts';
+import { readConnectFiles, readTextFile } from '../../connect/rest/connector-files.ts';
 import { connectAddressOf } from './console-connect.ts';
 import { type CommonFlags, EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
@@ -31,11 +37,7 @@ interface ConnectorFlags extends CommonFlags {
 
 interface Context extends SubcommandContext<ConnectorFlags> {
   readonly api: ConnectApi;
-  /** The console's operations, which hide secrets. */
-  readonly calls: ReturnType<typeof connectorHandlers>;
 }
-
-type Details = Awaited<ReturnType<Context['calls']['connector']>>;
 
 function checkedName(name: string | undefined): string {
   if (name && isAddressable(name)) return name;
@@ -68,7 +70,7 @@ function printProblem(output: Context['output'], part: string, text: string | nu
   if (text) output.line(`\n${part}: ${text}`.replace(/[^\P{Cc}\n\t]/gu, ' '));
 }
 
-function printProgress(output: Context['output'], tasks: Details['tasks']): void {
+function printProgress(output: Context['output'], tasks: readonly TaskDetails[]): void {
   const rows = tasks.flatMap(({ id, trace, progress }) => progress.map((row) => ({ id, trace, ...row })));
   if (rows.length === 0) return;
   output.line('');
@@ -92,9 +94,9 @@ function printProgress(output: Context['output'], tasks: Details['tasks']): void
   }
 }
 
-async function status({ calls, output, args, signal }: Context): Promise<number> {
+async function status({ api, output, args }: Context): Promise<number> {
   const name = checkedName(args[0]);
-  const details = await calls.connector({ name }, signal);
+  const details = await describeConnector(api, name);
   const parts = [
     ['connector', details] as const,
     ...details.tasks.map((task) => [`task ${task.id}`, task] as const),
@@ -120,19 +122,19 @@ async function save(context: Context, verb: 'create' | 'update'): Promise<number
   const name = checkedName(definition.name);
   const exists = (await storedConfig(api, name).catch(undefinedIfMissing)) !== undefined;
   if (exists && verb === 'create' && flags.orUpdate !== true)
-    throw new ConsoleError(
+    throw new ConnectApiError(
       'CONFLICT',
       `the connector ${name} exists: add --or-update to replace its configuration`,
     );
   if (!exists && verb === 'update')
-    throw new ConsoleError('NOT_FOUND', `there is no connector ${name}: use connector create`);
+    throw new ConnectApiError('NOT_FOUND', `there is no connector ${name}: use connector create`);
   const { errors: invalid, warnings } = await validate(api, config);
   for (const warning of warnings) output.warn(warning);
   const errors = invalid.map(
     ({ key, message }) => `\n  ${message.startsWith(`${key}: `) ? '' : `${key}: `}${message}`,
   );
   if (errors.length > 0)
-    throw new ConsoleError('INVALID_CONFIG', `the configuration of ${name} is invalid:${errors.join('')}`);
+    throw new ConnectApiError('INVALID_CONFIG', `the configuration of ${name} is invalid:${errors.join('')}`);
   // Workers before 3.7 reject initial_state.
   const initial = state === 'RUNNING' ? undefined : { initial_state: state };
   if (exists && initial !== undefined) output.warn('initial_state does not apply to an existing connector');
@@ -147,20 +149,20 @@ async function save(context: Context, verb: 'create' | 'update'): Promise<number
 }
 
 async function setState(
-  { calls, output, args, signal }: Context,
+  { api, output, args }: Context,
   action: 'pause' | 'resume' | 'stop',
 ): Promise<number> {
   const name = checkedName(args[0]);
-  await calls.setConnectorState({ name, action }, signal);
+  await setConnectorState(api, name, action);
   output.result({ name, action }, () => output.line(`requested to ${action} connector ${name}`));
   return EXIT.ok;
 }
 
-async function restart({ calls, output, flags, args, signal }: Context): Promise<number> {
+async function restart({ api, output, flags, args }: Context): Promise<number> {
   const name = checkedName(args[0]);
   const { task, onlyFailed = false } = flags;
-  if (task === undefined) await calls.restartConnector({ name, onlyFailed }, signal);
-  else await calls.restartTask({ name, task }, signal);
+  if (task === undefined) await restartConnector(api, name, onlyFailed);
+  else await restartTask(api, name, task);
   const part = task !== undefined ? `task ${task} of ` : onlyFailed ? 'the failed parts of ' : '';
   output.result({ name, action: 'restart' }, () =>
     output.line(`requested to restart ${part}connector ${name}`),
@@ -168,9 +170,9 @@ async function restart({ calls, output, flags, args, signal }: Context): Promise
   return EXIT.ok;
 }
 
-async function remove({ calls, output, args, signal }: Context): Promise<number> {
+async function remove({ api, output, args }: Context): Promise<number> {
   const name = checkedName(args[0]);
-  await calls.deleteConnector({ name }, signal);
+  await deleteConnector(api, name);
   output.result({ name, action: 'delete' }, () => output.line(`deleted connector ${name}`));
   return EXIT.ok;
 }
@@ -185,11 +187,11 @@ function embedded(json: string): string {
   }
 }
 
-async function offsets({ calls, output, flags, args, signal }: Context): Promise<number> {
+async function offsets({ api, output, flags, args }: Context): Promise<number> {
   const name = checkedName(args[0]);
   const reset = flags.reset === true;
-  const found = await calls.connectorOffsets({ name }, signal);
-  if (reset) await calls.resetConnectorOffsets({ name }, signal);
+  const found = await connectorOffsets(api, name);
+  if (reset) await resetConnectorOffsets(api, name);
   if (output.json) {
     const items = found.map(
       ({ partition, offset }) => `{"partition":${embedded(partition)},"offset":${embedded(offset)}}`,
@@ -238,9 +240,9 @@ export function connectorSubcommand(
     const options = await addressOf(context);
     const api = new ConnectApi(env, options, signal);
     try {
-      return await SUBCOMMANDS[name]({ api, calls: connectorHandlers({ env, options }), ...context });
+      return await SUBCOMMANDS[name]({ api, ...context });
     } catch (error) {
-      if (!(error instanceof ConsoleError)) throw error;
+      if (!(error instanceof ConnectApiError)) throw error;
       output.error(error.code, error.message + (REMEDIES[error.code] ?? ''));
       return EXIT.failed;
     } finally {

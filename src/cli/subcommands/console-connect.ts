@@ -1,5 +1,5 @@
 import { errorMessage } from '../../base/error-message.ts';
-import { type ConnectAddress, checkConnectAddress } from '../../console/server/common/connect-address.ts';
+import { type ConnectAddress, checkConnectAddress } from '../../clients/connect/connect-address.ts';
 import type { Env } from '../../env/env.ts';
 import { withRegistryTrustStore } from './console-registry.ts';
 import { UsageError } from './subcommand.ts';

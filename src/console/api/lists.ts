@@ -41,10 +41,6 @@ export function holds(search: string, ...texts: readonly string[]): boolean {
   return texts.some((text) => text.toLowerCase().includes(wanted));
 }
 
-export function byText(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b);
-}
-
 /** Null and undefined mean unknown. */
 export type SortKey = string | number | null | undefined;
 

@@ -1,10 +1,10 @@
 import { addressOf } from '../../base/address.ts';
 import { lazyImport } from '../../base/lazy-import.ts';
+import { checkConnectAddress } from '../../clients/connect/connect-address.ts';
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
 import { admit, admitsNavigation, checkToken, SAFE_HEADERS } from './access-control.ts';
-import { checkConnectAddress } from './common/connect-address.ts';
 import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
 import type { ConsoleOptions } from './common/console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';

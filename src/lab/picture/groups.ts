@@ -1,3 +1,4 @@
+import { byText } from '../../base/text.ts';
 import {
   decodeOffset,
   memberIdsPath,
@@ -6,7 +7,6 @@ import {
 } from '../../clients/kafka/zookeeper-based/znodes.ts';
 import { withoutOldLeaders } from '../../console/api/lab-display.ts';
 import type { LabGroup, LabOffset, LabPartition, LabWait } from '../../console/api/lab-picture.ts';
-import { byText } from '../../console/api/lists.ts';
 import type { GroupShard } from '../../kafka/coordinator/group/group-shard.ts';
 import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { textStart } from './omissions.ts';

@@ -1,7 +1,7 @@
 import { hex } from '../../base/hex.ts';
+import { byText } from '../../base/text.ts';
 import { brokerPath } from '../../clients/kafka/zookeeper-based/znodes.ts';
 import type { LabFiredWatch, LabSession } from '../../console/api/lab-picture.ts';
-import { byText } from '../../console/api/lists.ts';
 import type { Nodes } from '../../testkit/common/nodes.ts';
 import { EventType } from '../../wire/zookeeper/op-codes.ts';
 import { pathStart } from './omissions.ts';

@@ -1,8 +1,8 @@
 import { unitMsOf } from '../../../base/config-units.ts';
+import { byText } from '../../../base/text.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
-import { byText } from '../../api/lists.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
 /** The broker keys that DescribeConfigs omits from the synonyms of a topic's key. */

@@ -1,5 +1,6 @@
+import { byText } from '../../../base/text.ts';
 import type { groupCalls, MemberRow, PositionRow } from '../../api/groups.ts';
-import { byText, holds, pageOf, type SortKeys, sorted } from '../../api/lists.ts';
+import { holds, pageOf, type SortKeys, sorted } from '../../api/lists.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { describeGroup, type Group, lagOf, positionsOf } from './groups-facts.ts';

@@ -1,4 +1,4 @@
-import { byText } from '../../api/lists.ts';
+import { byText } from '../../../base/text.ts';
 import type { overviewCalls } from '../../api/overview.ts';
 import { ConsoleError, toFailure } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';

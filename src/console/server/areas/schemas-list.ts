@@ -1,9 +1,10 @@
 import { mapConcurrently } from '../../../base/concurrency-limiter.ts';
+import { byText } from '../../../base/text.ts';
 import type { SchemaRegistry } from '../../../clients/schema-registry/schema-registry.ts';
 import { isId } from '../../../formats/common/definitions.ts';
 import { SchemaRegistryError } from '../../../formats/common/registry-error.ts';
 import type { Given, Taken } from '../../api/call.ts';
-import { byText, holds, pageOf, sorted } from '../../api/lists.ts';
+import { holds, pageOf, sorted } from '../../api/lists.ts';
 import type { SubjectRow, schemaCalls } from '../../api/schemas.ts';
 import { ConsoleError, toFailure } from '../common/console-error.ts';
 

@@ -1,6 +1,7 @@
+import { byText } from '../../../base/text.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { SchemaRegistry } from '../../../clients/schema-registry/schema-registry.ts';
-import { byText, PAGE_ROWS } from '../../api/lists.ts';
+import { PAGE_ROWS } from '../../api/lists.ts';
 import type { schemaCalls } from '../../api/schemas.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';

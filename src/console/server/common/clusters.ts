@@ -1,3 +1,4 @@
+import type { ConnectAddress } from '../../../clients/connect/connect-address.ts';
 import { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { ClusterOptions } from '../../../clients/kafka/cluster/cluster-options.ts';
 import type { SchemaRegistryOptions } from '../../../clients/schema-registry/options.ts';
@@ -5,7 +6,6 @@ import type { ZooKeeperClientOptions } from '../../../clients/zookeeper/core/cli
 import { ZooKeeperClient } from '../../../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../env/env.ts';
 import { BrokerMonitor } from './broker-monitor.ts';
-import type { ConnectAddress } from './connect-address.ts';
 import { ConsoleError } from './console-error.ts';
 
 /** Short, because a user is waiting. */

@@ -1,3 +1,4 @@
+import { ConnectApiError } from '../../../clients/connect/connect-api-error.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
 import { SchemaRegistryError } from '../../../formats/common/registry-error.ts';
@@ -25,7 +26,12 @@ export function failureOf(error: unknown): (Failure & { readonly status: number 
     const code = error instanceof ConsoleError ? error.code : 'BAD_REQUEST';
     return { status: error.status, code, message: error.message };
   }
-  if (error instanceof KafkaError || error instanceof ZooKeeperError || error instanceof SchemaRegistryError)
+  if (
+    error instanceof KafkaError ||
+    error instanceof ZooKeeperError ||
+    error instanceof SchemaRegistryError ||
+    error instanceof ConnectApiError
+  )
     return { status: 409, code: error.code, message: error.message };
   return undefined;
 }

@@ -1,4 +1,4 @@
-import type { ConnectorDetails } from '../../../api/connectors.ts';
+import type { ConnectorDetails } from '../../../../clients/connect/connector-types.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';

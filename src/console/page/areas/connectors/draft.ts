@@ -1,4 +1,4 @@
-import type { ConnectorDetails } from '../../../api/connectors.ts';
+import type { ConnectorDetails } from '../../../../clients/connect/connector-types.ts';
 import { t } from './texts.ts';
 
 export const CLASS = 'connector.class';

@@ -1,8 +1,8 @@
 import { addressOf } from '../../../../base/address.ts';
+import { byText } from '../../../../base/text.ts';
 import { describeClusterWithTopics } from '../../../../clients/kafka/admin/cluster-topics.ts';
 import type { TopicDescription } from '../../../../clients/kafka/admin/topic-description.ts';
 import type { Failure } from '../../../api/call.ts';
-import { byText } from '../../../api/lists.ts';
 import type { Overview } from '../../../api/overview.ts';
 import type { Picture, PictureBroker } from '../../../api/picture.ts';
 import { REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';

@@ -1,8 +1,9 @@
 import { unlessAborted } from '../../../../base/abort.ts';
 import { getOrPut, groupBy } from '../../../../base/collections.ts';
+import { byText } from '../../../../base/text.ts';
 import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { Failure } from '../../../api/call.ts';
-import { byText, holds, pageOf, sorted } from '../../../api/lists.ts';
+import { holds, pageOf, sorted } from '../../../api/lists.ts';
 import type { Picture, PictureGroup, PictureMember } from '../../../api/picture.ts';
 import { type BrokerMonitor, REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';

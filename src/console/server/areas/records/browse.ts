@@ -1,15 +1,8 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { type PartitionScan, type Slice, scan } from '../../../../clients/kafka/scan/scan.ts';
 import type { Origin, RecordPage, ShownRecord } from '../../../api/records.ts';
+import { cursorOf, givenCursor, goesBackwards, partitionScansAt } from './origins.ts';
 import { type Reading, reportOf } from './reading.ts';
-import {
-  cursorOf,
-  givenCursor,
-  goesBackwards,
-  type PartitionScan,
-  partitionScansAt,
-  type Slice,
-  scan,
-} from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const PROGRESS_EVERY_MS = 250;

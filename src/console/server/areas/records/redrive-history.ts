@@ -1,9 +1,10 @@
 import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
 import { REDRIVES_TOPIC } from '../../../../clients/kafka/admin/service-topics.ts';
 import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
+import { scan } from '../../../../clients/kafka/scan/scan.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
+import { partitionScansAt } from './origins.ts';
 import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
-import { partitionScansAt, scan } from './scan.ts';
 
 interface Entry {
   readonly topic: string;

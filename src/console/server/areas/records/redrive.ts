@@ -5,16 +5,17 @@ import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
 import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Producer } from '../../../../clients/kafka/producer/producer.ts';
+import { offsetsLeft, scan } from '../../../../clients/kafka/scan/scan.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import type { Cursor, Redrive, RedriveJob, RedrivePreview } from '../../../api/records.ts';
 import { ConsoleError, failureOf, toFailure } from '../../common/console-error.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { originOf, redrivenHeaders } from './dead-letters.ts';
+import { partitionScansAt } from './origins.ts';
 import { producerOf } from './produce.ts';
 import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
 import { isDenied, RedriveHistory } from './redrive-history.ts';
 import type { Resends } from './resend.ts';
-import { offsetsLeft, partitionScansAt, scan } from './scan.ts';
 import { TransactionSplitter } from './transaction-splitter.ts';
 
 const MAX_RUNNING = 4;

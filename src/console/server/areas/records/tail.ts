@@ -1,8 +1,9 @@
 import { pause } from '../../../../base/pause.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { type PartitionScan, scan } from '../../../../clients/kafka/scan/scan.ts';
 import type { Cursor, ShownRecord, TailStep } from '../../../api/records.ts';
+import { cursorOf, givenCursor, partitionScansAt } from './origins.ts';
 import { type Reading, reportOf } from './reading.ts';
-import { cursorOf, givenCursor, type PartitionScan, partitionScansAt, scan } from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const STEP_MS = 250;

@@ -1,5 +1,5 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
-import { sizeOf } from './scan.ts';
+import { sizeOf } from '../../../../clients/kafka/scan/scan.ts';
 
 interface Routed {
   readonly record: StoredRecord;

@@ -1,7 +1,8 @@
+import { byText } from '../../../../base/text.ts';
 import type { ClusterEvent, EventServer } from '../../../../events/event.ts';
 import { gapsWithin } from '../../../../events/gaps.ts';
 import { replay } from '../../../../events/replay.ts';
-import { byText, PAGE_ROWS, pageOf } from '../../../api/lists.ts';
+import { PAGE_ROWS, pageOf } from '../../../api/lists.ts';
 import { eventKey, serverKey, type TimelineSource, type timelineCalls } from '../../../api/timeline.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../../common/handlers.ts';

@@ -1,8 +1,9 @@
+import { byText } from '../../../../base/text.ts';
 import type { EventServer, PartitionState } from '../../../../events/event.ts';
 import type { ReplayedCluster, ReplayedGroup } from '../../../../events/replay.ts';
 import { isInternalTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { Taken } from '../../../api/call.ts';
-import { byText, holds, pageOf } from '../../../api/lists.ts';
+import { holds, pageOf } from '../../../api/lists.ts';
 import { countTroubles, TROUBLES, troublesOf, worstOf } from '../../../api/partition-health.ts';
 import type { Picture, PictureBroker, PictureGroup, PictureKeeper } from '../../../api/picture.ts';
 import type { timelineCalls } from '../../../api/timeline.ts';

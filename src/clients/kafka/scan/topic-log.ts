@@ -1,22 +1,21 @@
-import { getOrPut, groupBy } from '../../../../base/collections.ts';
-import { pause } from '../../../../base/pause.ts';
-import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
-import type { ClusterMetadata } from '../../../../clients/kafka/cluster/cluster-metadata.ts';
-import type { ClusterOptions } from '../../../../clients/kafka/cluster/cluster-options.ts';
-import { fetchError } from '../../../../clients/kafka/common/damaged-records.ts';
-import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/common/kafka-error.ts';
-import type { AbortedTransaction } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
+import { getOrPut, groupBy } from '../../../base/collections.ts';
+import { pause } from '../../../base/pause.ts';
+import type { Env } from '../../../env/env.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/01-fetch.ts';
+import { Cluster } from '../cluster/cluster.ts';
+import type { ClusterMetadata } from '../cluster/cluster-metadata.ts';
+import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { fetchError } from '../common/damaged-records.ts';
+import { BrokerError, isRetriable, KafkaError, throwIfError } from '../common/kafka-error.ts';
+import type { AbortedTransaction } from '../consumer/fetch/aborted-transactions.ts';
+import type { StoredRecord } from '../consumer/record-json.ts';
 import {
   EARLIEST_TIMESTAMP,
   findOffsets,
   LATEST_TIMESTAMP,
   listOffsets,
-} from '../../../../clients/kafka/consumer/state/list-offsets.ts';
-import type { Env } from '../../../../env/env.ts';
-import { ErrorCode } from '../../../../wire/kafka/errors.ts';
-import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
-import type { Selection } from '../../../api/records.ts';
-import { ConsoleError } from '../../common/console-error.ts';
+} from '../consumer/state/list-offsets.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
 /** The Fetch versions that have isolation levels and topic names. */
@@ -35,6 +34,14 @@ const CONNECT_MS = 3000;
 const RECONNECT_MS = 250;
 /** Maximum factor by which one fetch is larger than the previous one. */
 const GROWTH = 4;
+
+interface TopicSelection {
+  readonly topic: string;
+  /** Default: all partitions. */
+  readonly partition?: number | undefined;
+  /** Whether to include the records of open and aborted transactions. */
+  readonly uncommitted: boolean;
+}
 
 export interface PartitionFetch {
   readonly partition: number;
@@ -81,15 +88,15 @@ export class TopicLog {
   readonly topic: string;
   readonly signal: AbortSignal;
   private readonly cluster: Cluster;
-  private readonly selection: Omit<Selection, 'filter'>;
+  private readonly selection: TopicSelection;
   /**
    * Fetch timeouts are per leader, because one leader's small responses do not predict another's large ones.
    */
   private following:
     | { readonly offsets: AdaptiveTimeout; readonly fetches: Map<Leader, AdaptiveTimeout> }
     | undefined;
-  /** Whether scans hide Connect's secrets. They do so before filters, whose matches would reveal them. */
-  hidesSecrets = false;
+  /** Removes secrets from each record that a scan returns. */
+  redact: ((record: StoredRecord) => StoredRecord) | undefined;
   partitionCount = 0;
   /** The selected partitions that have a reachable leader. */
   partitions: readonly number[] = [];
@@ -98,7 +105,7 @@ export class TopicLog {
   constructor(
     env: Env,
     options: ClusterOptions,
-    selection: Omit<Selection, 'filter'>,
+    selection: TopicSelection,
     signal: AbortSignal,
     connectTimeoutMs = CONNECT_MS,
   ) {
@@ -138,7 +145,10 @@ export class TopicLog {
     const all = metadata.topics.get(topic)?.partitions.map(({ partition }) => partition) ?? [];
     const only = this.selection.partition;
     if (only !== undefined && only >= all.length)
-      throw new ConsoleError('NO_PARTITION', `${topic} has only partitions 0 to ${all.length - 1}`, 404);
+      throw new KafkaError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `${topic} has only partitions 0 to ${all.length - 1}`,
+      );
     const chosen = only === undefined ? all : [only];
     this.partitionCount = all.length;
     const leaderOf = (partition: number) => metadata.leaderOf(topic, partition)?.id;

@@ -1,13 +1,11 @@
-import { MalformedError } from '../../../../base/malformed-error.ts';
-import { CHECK_REPLICAS } from '../../../../clients/kafka/common/damaged-records.ts';
-import { KafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
-import { timestampFields } from '../../../../clients/kafka/common/timestamp-fields.ts';
-import { AbortedTransactions } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
-import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
-import { batchesIn, type RecordBatch } from '../../../../wire/kafka/records/batch.ts';
-import { readBatch } from '../../../../wire/kafka/records/records.ts';
-import type { Cursor, Origin } from '../../../api/records.ts';
-import { withoutConnectSecrets } from './connect-secrets.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { readBatch } from '../../../wire/kafka/records/records.ts';
+import { CHECK_REPLICAS } from '../common/damaged-records.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import { timestampFields } from '../common/timestamp-fields.ts';
+import { AbortedTransactions } from '../consumer/fetch/aborted-transactions.ts';
+import type { StoredRecord } from '../consumer/record-json.ts';
 import type { Fetched, TopicLog } from './topic-log.ts';
 
 const PARTITIONS_AT_ONCE = 256;
@@ -41,48 +39,6 @@ interface Reader {
   /** How many offsets before the position a backward step starts. Brokers can only read forward. */
   span: number;
   hasStepped: boolean;
-}
-
-export function goesBackwards(from: Origin): boolean {
-  return from === 'newest' || (typeof from === 'object' && 'before' in from);
-}
-
-/** A partition that is missing from a cursor is assumed to have been created after the cursor. */
-export async function partitionScansAt(log: TopicLog, from: Origin): Promise<PartitionScan[]> {
-  const [starts, ends] = await Promise.all([log.starts(), log.ends()]);
-  let wanted: (partition: number) => number;
-  if (typeof from === 'string') wanted = () => (from === 'newest' ? Number.POSITIVE_INFINITY : 0);
-  else if ('offset' in from) wanted = () => from.offset;
-  else {
-    const given =
-      'timeMs' in from
-        ? await log.offsetsAt(from.timeMs)
-        : new Map('before' in from ? from.before : from.after);
-    wanted = (partition) => {
-      const offset = given.get(partition) ?? 0;
-      return offset < 0 ? Number.POSITIVE_INFINITY : offset;
-    };
-  }
-  return log.partitions.map((partition) => {
-    const [start, end] = [starts.get(partition) ?? 0, ends.get(partition) ?? 0];
-    return { partition, start, end, position: Math.max(start, Math.min(end, wanted(partition))) };
-  });
-}
-
-/**
- * Returns the positions known from the origin alone. Without them, a leaderless partition would later look
- * new and all its records would be shown.
- */
-export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
-  const all = (offset: number): Cursor => leaderless.map((partition) => [partition, offset]);
-  if (typeof from === 'string') return from === 'newest' ? all(Number.MAX_SAFE_INTEGER) : [];
-  if ('offset' in from) return all(from.offset);
-  return 'before' in from ? from.before : 'after' in from ? from.after : [];
-}
-
-/** Partitions that currently have no leader keep their position from `before`. */
-export function cursorOf(lanes: readonly PartitionScan[], before: Cursor = []): Cursor {
-  return [...new Map([...before, ...lanes.map(({ partition, position }) => [partition, position] as const)])];
 }
 
 export function offsetsLeft({ start, end, position }: PartitionScan, isBackwards: boolean): number {
@@ -119,7 +75,7 @@ export async function* scan(
       const response = responses.get(lane.partition);
       if (!shouldContinue(reader)) continue;
       for (const records of response === undefined ? [] : step(log.topic, reader, response, isBackwards)) {
-        yield { lane, records: log.hidesSecrets ? records.map(withoutConnectSecrets) : records };
+        yield { lane, records: log.redact === undefined ? records : records.map(log.redact) };
         await new Promise<void>((resolve) => log.env.timers.soon(resolve));
         log.signal.throwIfAborted();
         if (!shouldContinue(reader)) break;

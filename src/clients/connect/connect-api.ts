@@ -1,15 +1,14 @@
 import * as v from 'valibot';
-import { errorMessage } from '../../../../base/error-message.ts';
-import { parseJson } from '../../../../base/json.ts';
-import { reportingStall } from '../../../../base/stall-watch.ts';
-import { shortened } from '../../../../base/text.ts';
-import type { Env } from '../../../../env/env.ts';
-import { tlsContext } from '../../../../env/tls.ts';
-import { HttpClient } from '../../../../http/http-client.ts';
-import { redactSecrets } from '../../../../security/secret-settings.ts';
-import { connectorName } from '../../../api/connectors.ts';
-import type { ConnectAddress } from '../../common/connect-address.ts';
-import { ConsoleError } from '../../common/console-error.ts';
+import { errorMessage } from '../../base/error-message.ts';
+import { parseJson } from '../../base/json.ts';
+import { reportingStall } from '../../base/stall-watch.ts';
+import { shortened } from '../../base/text.ts';
+import type { Env } from '../../env/env.ts';
+import { tlsContext } from '../../env/tls.ts';
+import { HttpClient } from '../../http/http-client.ts';
+import { redactSecrets } from '../../security/secret-settings.ts';
+import type { ConnectAddress } from './connect-address.ts';
+import { ConnectApiError } from './connect-api-error.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Apache's workers time out a request after 90 s, with a message that names the cause. */
@@ -36,10 +35,7 @@ export class ConnectApi {
 
   constructor(env: Env, { connectUrl, connectAuth: auth, connectSsl }: ConnectAddress, signal: AbortSignal) {
     if (connectUrl === undefined)
-      throw new ConsoleError(
-        'NO_CONNECT',
-        'this console has no Connect worker configured: start it with --connect-url',
-      );
+      throw new ConnectApiError('NO_CONNECT', 'no Connect worker is configured: set --connect-url');
     this.url = connectUrl.replace(/\/+$/, '');
     this.env = env;
     this.signal = signal;
@@ -81,7 +77,7 @@ export class ConnectApi {
   parse<Shape extends v.GenericSchema>(shape: Shape, json: string): v.InferOutput<Shape> {
     const parsed = v.safeParse(shape, jsonIn(json));
     if (parsed.success) return parsed.output;
-    throw new ConsoleError('BAD_RESPONSE', `${this.url} is not a Connect worker: check the URL`, 409);
+    throw new ConnectApiError('BAD_RESPONSE', `${this.url} is not a Connect worker: check the URL`);
   }
 
   /** Resolves to the body of a successful response. */
@@ -95,7 +91,7 @@ export class ConnectApi {
     const sent = this.http.send(request, 'same origin', this.signal);
     const response = await reportingStall(this.env, 'The Connect worker', sent).catch((error: unknown) => {
       const text = `no response from the Connect worker at ${this.url}: ${errorMessage(error)}`;
-      throw new ConsoleError('UNAVAILABLE', text, 409);
+      throw new ConnectApiError('UNAVAILABLE', text);
     });
     const { status } = response;
     const text = response.body.toString();
@@ -104,7 +100,7 @@ export class ConnectApi {
     const cause = v.is(errorBody, json) ? json.message : `${this.url} responded with status ${status}`;
     const remedy = status === 401 ? ': check the credentials for the Connect worker' : '';
     const message = shortened(this.redact(cause), MAX_MESSAGE_CHARACTERS) + remedy;
-    throw new ConsoleError(CODES[status] ?? 'REFUSED', message, 409);
+    throw new ConnectApiError(CODES[status] ?? 'REFUSED', message);
   }
 
   close(): void {
@@ -122,14 +118,5 @@ function jsonIn(text: string): unknown {
 }
 
 export function undefinedIfMissing(error: unknown): undefined {
-  if (!(error instanceof ConsoleError && error.code === 'NOT_FOUND')) throw error;
-}
-
-/** Whether a name can be part of a URL's path. */
-export function isAddressable(name: string): boolean {
-  return v.is(connectorName, name);
-}
-
-export function connectorPath(name: string): string {
-  return `/connectors/${encodeURIComponent(name)}`;
+  if (!(error instanceof ConnectApiError && error.code === 'NOT_FOUND')) throw error;
 }

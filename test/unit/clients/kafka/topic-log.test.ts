@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause } from '../../../src/base/pause.ts';
-import { Cluster } from '../../../src/clients/kafka/cluster/cluster.ts';
-import { TopicLog } from '../../../src/console/server/areas/records/topic-log.ts';
-import { Simulation } from '../../../src/env/sim/simulation.ts';
+import { pause } from '../../../../src/base/pause.ts';
+import { Cluster } from '../../../../src/clients/kafka/cluster/cluster.ts';
+import { TopicLog } from '../../../../src/clients/kafka/scan/topic-log.ts';
+import { Simulation } from '../../../../src/env/sim/simulation.ts';
 
 test('a page of records waits for a slow connection to a leader, but a live tail does not', async (t) => {
   const sim = new Simulation({ seed: 1 });

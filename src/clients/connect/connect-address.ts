@@ -1,4 +1,4 @@
-import type { SslOptions } from '../../../security/tls/ssl-options.ts';
+import type { SslOptions } from '../../security/tls/ssl-options.ts';
 
 /** The REST API of a Kafka Connect worker. */
 export interface ConnectAddress {

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
-import { problemText } from '../../../../base/config-keys/config-error.ts';
-import { connectorSecrets, isProviderReference } from '../../../../security/secret-settings.ts';
-import type { ConfigReview, PluginKey } from '../../../api/connectors.ts';
-import { ConsoleError } from '../../common/console-error.ts';
-import { type ConnectApi, connectorPath, undefinedIfMissing } from './connect-api.ts';
+import { problemText } from '../../base/config-keys/config-error.ts';
+import { connectorSecrets, isProviderReference } from '../../security/secret-settings.ts';
+import { type ConnectApi, undefinedIfMissing } from './connect-api.ts';
+import { connectorPath } from './connector-path.ts';
+import type { ConfigReview, PluginKey } from './connector-types.ts';
 
 export type Config = Readonly<Record<string, string>>;
 
@@ -57,23 +57,6 @@ export async function hideSecrets(api: ConnectApi, config: Config): Promise<Read
     }
   }
   return keys;
-}
-
-/** Builds the config to send from the editor's entries, in which null stands for the stored value. */
-export async function completeConfig(
-  api: ConnectApi,
-  name: string,
-  entries: readonly (readonly [string, string | null])[],
-): Promise<Config> {
-  const stored = entries.some(([, value]) => value === null) ? await storedConfig(api, name) : {};
-  const config = new Map<string, string>();
-  for (const [key, given] of entries) {
-    const value = given ?? (Object.hasOwn(stored, key) ? stored[key] : undefined);
-    if (value === undefined) throw new ConsoleError('BAD_INPUT', `${key} has no stored value: enter one`);
-    if (config.has(key)) throw new ConsoleError('BAD_INPUT', `${key} is set twice: remove one`);
-    config.set(key, value);
-  }
-  return Object.fromEntries(config.set('name', name));
 }
 
 export async function validate(api: ConnectApi, config: Config): Promise<ConfigReview> {
