@@ -1,4 +1,9 @@
-/** The native client and the kafkajs facade beside the other clients for Node, on the loads of ordinary applications. */
+/**
+ * The native client and the kafkajs facade beside the other clients for Node, on the loads of ordinary
+ * applications. Records are keyed JSON orders of about 250 B. All clients use `acks=all` without idempotence or
+ * linger time. Consumers parse existing orders in a new group, timed from the first one. Building Confluent's
+ * client needs `g++`.
+ */
 import { Bed } from './bed.ts';
 import { ourBroker } from './brokers.ts';
 import { installLoadPrograms } from './clients.ts';

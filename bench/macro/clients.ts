@@ -1,3 +1,14 @@
+/**
+ * Streamkeeper's clients beside kafkajs, @platformatic/kafka and librdkafka in a C program. Each runs in its
+ * own process, with its own topic on one Streamkeeper broker. CPU covers only the client.
+ *
+ * - Producers send the same records with `acks=all` and no compression, with ten calls in flight. Following
+ *   their defaults, only Streamkeeper's is idempotent. librdkafka keeps the same number of records in flight.
+ * - Consumers form a new group in each turn, and the first tenth of the records is not timed. kafkajs verifies
+ *   no checksums. librdkafka has `fetch.queue.backoff.ms=10`, because by default it pauses for a second when
+ *   its queue is full.
+ * - In "end to end", the producer is always Streamkeeper's.
+ */
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Toolbox } from '../../tools/peers/toolbox.ts';

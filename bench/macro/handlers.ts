@@ -1,3 +1,7 @@
+/**
+ * One consumer that uses `run`, by partition or by key, beside six `for await` consumers in one process. A turn
+ * is timed from its first record.
+ */
 import { join } from 'node:path';
 import { Bed } from './bed.ts';
 import { ourBroker } from './brokers.ts';

@@ -1,4 +1,12 @@
-/** The start of the broker's image with a one-node KRaft configuration, beside the steps of Apache's image. */
+/**
+ * The start of the broker's image with a one-node KRaft configuration, beside the steps of Apache's image. It
+ * needs root.
+ *
+ * - Streamkeeper runs the command of the unpacked image under chroot. Its time includes creating the namespaces
+ *   and mounts.
+ * - Apache runs from its jars, without the shell scripts: one JVM formats the directory, and another serves.
+ *   Each has a class data archive from an earlier start.
+ */
 import { chmodSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TARGETS } from '../../tools/image/targets.ts';

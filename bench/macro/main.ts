@@ -30,7 +30,7 @@ import { shares } from './share-groups.ts';
 import { single } from './single.ts';
 import { stalls } from './stalls/measure-stalls.ts';
 import { largeState, streams } from './streams/measure-streams.ts';
-import { putRows, putTable } from './table.ts';
+import { putTable } from './table.ts';
 import { testKit } from './testkit/measure-testkit.ts';
 import { threeHosts } from './three-hosts.ts';
 import type { Job } from './turns.ts';
@@ -52,10 +52,10 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
               show their figures, and need them for --write
   --no-apache omits Apache's servers; only for the tables hosts and latency, and not with --write
   --resume    takes the paired turns that an earlier run has saved in .cache/bench, and measures only the other loads
-  --write     writes each completely measured table to docs/reference/benchmarks.md or docs/internals/measurements.md,
-              with its plots, and the headline figures to README.md; not with --quick, and not the table replayed;
-              also writes single rows of the table latency`;
+  --write     writes each completely measured table that docs/reference/benchmarks.md or docs/internals/measurements.md
+              has, with its plots, and the headline figures to README.md; not with --quick`;
 
+const BENCHMARKS = 'docs/reference/benchmarks.md';
 const PRODUCT = `Streamkeeper ${SOFTWARE_VERSION}`;
 const MACHINE = `${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
@@ -105,10 +105,14 @@ function roundsOf(text: string | undefined): number | undefined {
   return Number(text);
 }
 
-function pageOf(section: Section): string {
-  return [headline, commonLoads, threeHosts, latency, requests].includes(section)
-    ? 'docs/reference/benchmarks.md'
-    : 'docs/internals/measurements.md';
+/** The tables that the manual has, by page. The others are only printed. */
+const PAGES = new Map<string, readonly Section[]>([
+  [BENCHMARKS, [headline, commonLoads, threeHosts, latency]],
+  ['docs/internals/measurements.md', [single, clusters, shares, ...steady, stalls, curves]],
+]);
+
+function pageOf(section: Section): string | undefined {
+  return [...PAGES].find(([, sections]) => sections.includes(section))?.[0];
 }
 
 async function measure(section: Section, job: Job, isWritten: boolean): Promise<void> {
@@ -120,8 +124,9 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
   console.log(`\n${[caption, text, baseline ?? []].flat().join('\n\n')}\n`);
   if (job.baseline !== undefined && baseline === undefined)
     console.warn(`--baseline has no effect on these rows of the table ${section.marker}.`);
-  if (!isWritten) return;
-  const page = join(job.toolbox.root, pageOf(section));
+  const name = pageOf(section);
+  if (!isWritten || name === undefined) return;
+  const page = join(job.toolbox.root, name);
   for (const [path, picture] of Object.entries(pictures)) {
     const file = join(dirname(page), path);
     mkdirSync(dirname(file), { recursive: true });
@@ -129,11 +134,10 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
   }
   const put = (file: string, table: string): void =>
     writeFileSync(file, putTable(readFileSync(file, 'utf8'), section.marker, table));
-  if (section.rows.every(({ name }) => job.chosen(name))) put(page, `${caption}\n\n${text}`);
-  else writeFileSync(page, putRows(readFileSync(page, 'utf8'), section.marker, text, caption));
+  put(page, `${caption}\n\n${text}`);
   const readmeFile = join(job.toolbox.root, 'README.md');
   if (readme !== undefined) put(readmeFile, `${caption}\n\n${readme}`);
-  const benchmarks = readFileSync(join(job.toolbox.root, pageOf(latency)), 'utf8');
+  const benchmarks = readFileSync(join(job.toolbox.root, BENCHMARKS), 'utf8');
   writeFileSync(readmeFile, withLatencyRows(readFileSync(readmeFile, 'utf8'), benchmarks));
 }
 
@@ -194,15 +198,10 @@ async function main(): Promise<number> {
   const sections = (asked.length > 0 ? asked : usual).filter(({ rows }) => rows.some(isChosen));
   if (sections.length === 0) throw new Error(`--only ${values.only} matches no benchmark`);
   const written = sections.filter(
-    // The replayed requests serve tuning, and are only printed.
-    (section) =>
-      values.write &&
-      !quick &&
-      section !== replayedRequests &&
-      (section === latency || section.rows.every(isChosen)),
+    (section) => values.write && !quick && pageOf(section) !== undefined && section.rows.every(isChosen),
   );
   if (values.write && written.length === 0)
-    throw new Error('--write needs complete tables at full load: omit --quick, and give --only table names');
+    throw new Error('--write needs complete tables of the manual at full load: omit --quick, and give --only table names');
   const hasApache = !values['no-apache'];
   if (!hasApache && (values.write || sections.some((section) => ![threeHosts, latency].includes(section))))
     throw new Error('--no-apache needs --only with rows of hosts or latency, and does not work with --write');

@@ -1,3 +1,13 @@
+/**
+ * A broker without a metrics endpoint beside one that is scraped once per 15 s of load, as in the Prometheus
+ * sample. It needs `taskset`, but no Java.
+ *
+ * - The brokers' event loops are pinned to one core and the load to another. CPU time covers the whole process.
+ * - JIT compilation differs between processes, so each round starts new pairs of brokers. Figures are means
+ *   across pairs, and ± is the standard error. Resolving one percent takes `--rounds 15`.
+ * - Both brokers count traffic and detect slow requests, which cannot be disabled. That cost is timed in a
+ *   separate loop.
+ */
 import { rmSync } from 'node:fs';
 import { nodeClock } from '../../src/env/node/node-clock.ts';
 import { createNodeLog } from '../../src/env/node/node-log.ts';

@@ -1,5 +1,4 @@
 import { versions } from '../../tools/peers/toolbox.ts';
-import { rowCaptionStart } from './table.ts';
 
 const RESTART_LABEL = 'Longest delay of a record, while one of three brokers restarts';
 const WORST_LABEL = 'p99 latency with three brokers, in the case with the worst ratio';
@@ -55,15 +54,11 @@ export function withLatencyRows(readme: string, benchmarks: string): string {
   const worst = rows.reduce((highest, row) =>
     Number.parseFloat(row.p99.ratio) > Number.parseFloat(highest.p99.ratio) ? row : highest,
   );
-  const captions = benchmarks
-    .split('\n')
-    .filter((line) => [restart, worst].some(({ name }) => line.startsWith(rowCaptionStart(name))))
-    .map((line) => `\n${line}\n`);
   return readme.replace(
     new RegExp(
-      `^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*(?:\n${rowCaptionStart('.+').replaceAll('*', '\\*')}.*\n)*<!-- end -->`,
+      `^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*<!-- end -->`,
       'm',
     ),
-    `${rowOf(RESTART_LABEL, restart.maximum)}${rowOf(`${WORST_LABEL}: ${worst.name}`, worst.p99)}${captions.join('')}<!-- end -->`,
+    `${rowOf(RESTART_LABEL, restart.maximum)}${rowOf(`${WORST_LABEL}: ${worst.name}`, worst.p99)}<!-- end -->`,
   );
 }

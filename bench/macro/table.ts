@@ -108,23 +108,3 @@ function tableIn(page: string, name: string): string {
 export function putTable(page: string, name: string, text: string): string {
   return page.replace(tableIn(page, name), () => `<!-- ${name} -->\n${text}\n<!-- end -->`);
 }
-
-/** How the caption of a row starts, if the row was not measured with the rest of its table. */
-export const rowCaptionStart = (row: string): string => `The row for *${row}* was measured separately: `;
-
-/** Replaces the rows that `text` has in the table of that name, and adds their caption below the table. */
-export function putRows(page: string, name: string, text: string, caption: string): string {
-  const lines = tableIn(page, name).split('\n').slice(1, -1);
-  const [, ...rows] = text.split('\n').filter((line) => line.startsWith('| '));
-  for (const row of rows) {
-    const label = row.slice(2, row.indexOf(' | '));
-    const at = lines.findIndex((line) => line.startsWith(`| ${label} | `));
-    if (at < 0) throw new Error(`the table ${name} has no row "${label}": measure the whole table`);
-    lines[at] = row;
-    const start = rowCaptionStart(label);
-    const captionAt = lines.findIndex((line) => line.startsWith(start));
-    if (captionAt < 0) lines.push('', start + caption);
-    else lines[captionAt] = start + caption;
-  }
-  return putTable(page, name, lines.join('\n'));
-}

@@ -1,6 +1,6 @@
 /**
  * How events leave a server. Both kinds of server take a cursor as an addition to an ordinary request, which
- * Apache's servers and earlier releases ignore, and respond with a page of JSON.
+ * Apache's servers ignore, and respond with a page of JSON.
  */
 import { isObject, parseJson } from '../base/json.ts';
 import type { ClusterEvent } from './event.ts';

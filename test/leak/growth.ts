@@ -18,7 +18,7 @@ interface Growth {
   readonly isLevel: boolean;
 }
 
-/** See "Leak check" in docs/internals/measurements.md for the noise that this allows for. */
+/** Twice the largest step of a bounded structure, which is a ZooKeeper server's slab of 256 KiB. */
 export const MAX_GROWTH_BYTES = 512 * 1024;
 
 /**

@@ -1,4 +1,15 @@
-/** The leak check. See docs/internals/measurements.md for its method. */
+/**
+ * The leak check. docs/internals/measurements.md says what it shows.
+ *
+ * A round stands for 5 s of the endurance run, and has at least its topics, groups, transactions, connections
+ * and sessions. State expires after 15 s. Limits without a setting are lowered in a copy of the bundles
+ * (`small-limits.ts`), so that the caches fill early. After N, 3N and 10N rounds, the check waits for the
+ * expiry, and takes the lowest of five readings after GC.
+ *
+ * The servers run without V8's optimizing compiler, because its metadata would count as growth. `--plant-leak`
+ * makes each server keep 100 bytes per connection, to show that the check can fail. `TMPDIR=/dev/shm` keeps the
+ * data in memory.
+ */
 import assert from 'node:assert/strict';
 import { constants } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,13 @@
+/**
+ * Streamkeeper's Connect worker beside Apache's distributed worker on one Streamkeeper broker.
+ *
+ * - Settings are equal: one task, one partition, `JsonConverter` with schemas, an exactly-once source and an
+ *   at-least-once sink. Apache's worker has the heap of `connect-distributed.sh`, and the faster
+ *   `plugin.discovery=service_load`.
+ * - A turn copies a file to a new topic, and that topic to a new file. Each copy is timed from its first record
+ *   until its last, and compared with the input.
+ * - Startup lasts until `GET /health` succeeds, and includes creating the worker's topics.
+ */
 import { startApacheConnect, startOurConnect } from '../../../tools/peers/connect.ts';
 import { Postgres } from '../../../tools/peers/postgres.ts';
 import { versions } from '../../../tools/peers/toolbox.ts';

@@ -1,4 +1,10 @@
-/** Requests with many partitions or groups: from Java's clients, and replayed by a light client. */
+/**
+ * Requests with many partitions or groups: from Java's clients, and replayed by a light client.
+ *
+ * With zstd and gzip batches, Java's producer limits the rate of both sides, because it compresses on one
+ * thread. Apache's CPU time for the gzip batches can differ by a factor of four between runs. The rate of a
+ * replayed request includes the client's time.
+ */
 import { replayLoads } from '../../replay/all-loads.ts';
 import type { ReplayLoad } from '../../replay/load.ts';
 import { produceJson } from '../applications/produce-json.ts';

@@ -1,3 +1,13 @@
+/**
+ * `streamkeeper/streams` beside Kafka Streams on one Streamkeeper broker.
+ *
+ * - Settings are equal: one processing thread, the guarantee, the commit interval, the producer's batches and
+ *   changelogs. Kafka Streams uses its in-memory stores, not its default RocksDB. Each has its default write
+ *   cache.
+ * - A turn runs a new application, and lasts from its first record until the broker has its last result. The
+ *   results are compared with a checksum of the input.
+ * - CPU and peak RSS cover only the application's process, and RSS depends on its heap limit.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';

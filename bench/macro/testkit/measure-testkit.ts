@@ -1,4 +1,10 @@
-/** The test kit from Java beside `@EmbeddedKafka`, and from Python beside Node. */
+/**
+ * The test kit from Java beside `@EmbeddedKafka`, and from Python beside Node.
+ *
+ * - "First cluster" is the time of the start call in a new JVM, which includes starting Node. A warm-up turn
+ *   has extracted the jar and written the code cache, as the first run on a machine does.
+ * - "Reset" is the mean of 30 calls, each after one record was produced.
+ */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildJavaKit, springKafkaJars } from '../../../tools/peers/java-kit.ts';

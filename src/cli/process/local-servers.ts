@@ -7,7 +7,7 @@ import { scriptOf } from './script-of.ts';
 /** A server process on this machine. */
 export interface LocalServer {
   readonly pid: number;
-  /** Undefined for the servers of other users and of earlier releases. */
+  /** Undefined for the servers of other users and of other run directories. */
   readonly registration: Registration | undefined;
   /** Undefined without /proc or `ps`, and if the command line is not recognized. */
   readonly listed: RunningProcess | undefined;

@@ -30,7 +30,7 @@ function readRecord(disk: Disk, path: string): string | undefined {
     : disk.readFile(path).toString().replaceAll('\0', '').trim() || undefined;
 }
 
-/** `--brokers`, or else the number of the last start. Version 0.1.0 left only its log directories. */
+/** `--brokers`, or else the number of the last start. Older data directories have only their log directories. */
 export function brokerCount(disk: Disk, flags: BrokersFlags): number {
   const path = recordPath(flags);
   if (path === undefined || flags.isBrokersGiven === true || disk.stat(flags.data)?.kind !== 'directory')

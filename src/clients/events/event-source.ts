@@ -2,8 +2,8 @@ import type { EventServer } from '../../events/event.ts';
 import type { EventCursor } from '../../events/history.ts';
 
 /**
- * Why a server's events were not read. `unsupported`: the server keeps none, because it is Apache's or of an
- * earlier release. `refused`: the TLS handshake or the authentication failed.
+ * Why a server's events were not read. `unsupported`: the server keeps none, because it is Apache's.
+ * `refused`: the TLS handshake or the authentication failed.
  */
 export interface ReadFailure {
   readonly status: 'unsupported' | 'unreachable' | 'refused';
@@ -25,5 +25,5 @@ export interface EventSource {
 export const UNSUPPORTED: ReadFailure = {
   status: 'unsupported',
   error:
-    "it is Apache's server or an earlier release, which keeps no events; changes are derived while it is watched",
+    "it is Apache's server, which keeps no events; changes are derived while it is watched",
 };

@@ -59,7 +59,7 @@ export interface HostPlan {
   readonly state: ClusterState;
   readonly voters: readonly Voter[];
   readonly zookeeperConnect: string;
-  /** Absent in a plan of version 0.1.0. */
+  /** Older plans lack it. */
   readonly settings?: SharedSettings;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Additions to the reassignment APIs for topic deletions that wait for offline brokers. They are tagged
- * fields, which Apache's brokers and earlier releases ignore.
+ * fields, which Apache's brokers ignore.
  */
 
 import { unknownTags } from './schema/field.ts';

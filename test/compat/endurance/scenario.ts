@@ -1,3 +1,20 @@
+/**
+ * The endurance run. docs/internals/measurements.md says what it shows.
+ *
+ * Segments roll after 30 s, and tombstones, offsets, producers and transactional ids expire after two minutes.
+ * Some state cannot expire that soon:
+ *
+ * - Autopurge runs at most hourly, so the scenario runs `zkCleanup.sh` each minute.
+ * - Config change notifications stay for 15 minutes, so the first 16 minutes of the steady phase are not
+ *   judged.
+ * - The event history, abandoned fetch sessions, deleted topics and cached partition keys do not reach their
+ *   limits in an hour. They count as growth of the heap.
+ * - Debezium's topic and its copy keep all records for the final comparison.
+ *
+ * Every 15 s, a preloaded script forces a garbage collection in each server and reads its resource usage. V8
+ * grows the young generation in steps, so it is subtracted from RSS. That form of the RSS check has not judged
+ * a run yet.
+ */
 import assert from 'node:assert/strict';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

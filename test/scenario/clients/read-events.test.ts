@@ -143,7 +143,6 @@ describe("reading a ZooKeeper server's events", () => {
       'Zookeeper version: 3.9.5-293c895, built on 2026-02-11\nMode: leader\n',
       'unsupported',
     ],
-    ['an earlier release', 'Zookeeper version: 3.9.5-streamkeeper\nMode: leader\n', 'unsupported'],
     [
       'a server without a quorum',
       'This ZooKeeper instance is not currently serving requests\n',

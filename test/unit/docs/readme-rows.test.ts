@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { withLatencyRows } from '../../../bench/macro/readme-rows.ts';
-import { putRows } from '../../../bench/macro/table.ts';
 
 const README = '| Idle memory | 2 MiB | 1 MiB |\n<!-- end -->';
 
@@ -36,18 +35,4 @@ it("the README's row says when the quartiles of its ratio include 1", () => {
     withLatencyRows(README, latencyTable('2.61 (0.76 to 2.63)')),
     /\| 2\.61 \(the quartiles of 1 turns, 0\.76 to 2\.63, include 1\) \|/,
   );
-});
-
-it('a row that is measured separately replaces its figures and its own caption on both pages', () => {
-  const page = `<!-- latency -->\nOld machine.\n\n${latencyTable('1.33')}\n<!-- end -->`;
-  const measured = (ratio: string) => `| during | p50 |\n|---|---|\n${latencyTable(ratio).split('\n')[0]}`;
-  const first = putRows(page, 'latency', measured('3.00'), 'First machine.');
-  const second = putRows(first, 'latency', measured('4.00'), 'Second machine.');
-  const end = '\n\nThe row for *a backlog is read* was measured separately: Second machine.\n<!-- end -->';
-  assert.equal(second, `<!-- latency -->\nOld machine.\n\n${latencyTable('4.00')}${end}`);
-  const readme = withLatencyRows(withLatencyRows(README, first), second);
-  assert.equal(readme, withLatencyRows(README, second));
-  assert.ok(readme.endsWith(`| 4.00 | 9 ms |${end}`), readme);
-  assert.equal(withLatencyRows(readme, page), withLatencyRows(README, page));
-  assert.throws(() => putRows(page, 'latency', '| during |\n| other | 1 |', ''), /no row "other"/);
 });

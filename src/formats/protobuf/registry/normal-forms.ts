@@ -45,7 +45,7 @@ export function identityOf({ file, symbols, referred }: LinkedSchema, keepsIndex
   return JSON.stringify([textOf(file), imports.map(([path, imported]) => [path, textOf(imported)])]);
 }
 
-/** The text that version 0.1.0 stored. */
+/** The text that older `_schemas` topics have. */
 export function splitText({ file }: ProtoSchema): string {
   const copy = parseText(printText(file));
   splitStatements(copy);

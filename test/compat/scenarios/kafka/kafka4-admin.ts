@@ -8,8 +8,7 @@ import { type Toolbox, versions } from '../../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
 import type { Scenario } from '../../scenario.ts';
 
-const PAGE = 'docs/internals/compatibility-tests.md';
-const HEADING = '## Differences from Apache Kafka 4.3';
+const PAGE = 'test/compat/admin-comparison/differences.md';
 const SOURCES = ['AdminCalls', 'Results'].map((name) => `test/compat/admin-comparison/${name}.java`);
 
 function serverProperties([plain, sasl, controller]: readonly number[], logDir: string): string {
@@ -59,10 +58,9 @@ async function start(
   return ready(new Daemon(process.execPath, args, { logFile }), /Kafka Server started/);
 }
 
-/** The names in the first column of the manual's table. A `*` stands for any text. */
+/** The names in the first column of the table of differences. A `*` stands for any text. */
 function documented(toolbox: Toolbox): Map<string, RegExp> {
-  const [, rest = ''] = readFileSync(join(toolbox.root, PAGE), 'utf8').split(`\n${HEADING}\n`);
-  const cells = rest.split('\n## ')[0]?.match(/^\| [^|]*/gm) ?? [];
+  const cells = readFileSync(join(toolbox.root, PAGE), 'utf8').match(/^\| [^|]*/gm) ?? [];
   const names = cells.flatMap((cell) => Array.from(cell.matchAll(/`([^`]+)`/g), ([, name = '']) => name));
   const pattern = (name: string) => new RegExp(`^${name.replaceAll('.', '\\.').replaceAll('*', '.*')}$`);
   return new Map(names.map((name) => [name, pattern(name)]));
@@ -70,7 +68,7 @@ function documented(toolbox: Toolbox): Map<string, RegExp> {
 
 export const kafka4AdminScenario: Scenario = {
   name: `admin calls and tools of Kafka ${versions.newKafka}`,
-  shows: 'Apache 4.3 and Streamkeeper, started from one KRaft file, differ only as the manual says',
+  shows: 'Apache 4.3 and Streamkeeper, started from one KRaft file, differ only as listed',
   fullOnly: true,
   plan: { minutes: 2 },
   async run({ toolbox, say }) {
