@@ -201,7 +201,9 @@ async function main(): Promise<number> {
     (section) => values.write && !quick && pageOf(section) !== undefined && section.rows.every(isChosen),
   );
   if (values.write && written.length === 0)
-    throw new Error('--write needs complete tables of the manual at full load: omit --quick, and give --only table names');
+    throw new Error(
+      '--write needs complete tables of the manual at full load: omit --quick, and give --only table names',
+    );
   const hasApache = !values['no-apache'];
   if (!hasApache && (values.write || sections.some((section) => ![threeHosts, latency].includes(section))))
     throw new Error('--no-apache needs --only with rows of hosts or latency, and does not work with --write');

@@ -55,10 +55,7 @@ export function withLatencyRows(readme: string, benchmarks: string): string {
     Number.parseFloat(row.p99.ratio) > Number.parseFloat(highest.p99.ratio) ? row : highest,
   );
   return readme.replace(
-    new RegExp(
-      `^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*<!-- end -->`,
-      'm',
-    ),
+    new RegExp(`^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*<!-- end -->`, 'm'),
     `${rowOf(RESTART_LABEL, restart.maximum)}${rowOf(`${WORST_LABEL}: ${worst.name}`, worst.p99)}<!-- end -->`,
   );
 }

@@ -16,6 +16,7 @@
     <!-- The module with Kafka's auto-configuration. In Spring Boot 4, it is spring-boot-starter-kafka. -->
     <spring-boot.module>spring-boot-autoconfigure</spring-boot.module>
     <output>${project.basedir}/../../dist/java</output>
+    <tests>${project.basedir}/src/test/java</tests>
     <stage.flags>--with-node</stage.flags>
     <stage.command>../../dist/tools/stage/main.js "${project.build.outputDirectory}/META-INF/streamkeeper"</stage.command>
     <tested.jar>${project.build.finalName}.jar</tested.jar>
@@ -132,6 +133,7 @@
 
   <build>
     <directory>${output}</directory>
+    <testSourceDirectory>${tests}</testSourceDirectory>
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>

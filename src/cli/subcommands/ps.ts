@@ -2,8 +2,7 @@ import { requestDescription } from '../../env/node/stop-requests.ts';
 import { localServers } from '../process/local-servers.ts';
 import { type CommonFlags, EXIT, type SubcommandContext } from './subcommand.ts';
 
-const UNKNOWN =
-  'A server with ? has another user or STREAMKEEPER_RUN_DIR, or does not respond.';
+const UNKNOWN = 'A server with ? has another user or STREAMKEEPER_RUN_DIR, or does not respond.';
 
 /** The `ps` subcommand. Lists the servers that the stop commands find. */
 export async function listServers({ output }: SubcommandContext<CommonFlags>): Promise<number> {

@@ -24,6 +24,5 @@ export interface EventSource {
 
 export const UNSUPPORTED: ReadFailure = {
   status: 'unsupported',
-  error:
-    "it is Apache's server, which keeps no events; changes are derived while it is watched",
+  error: "it is Apache's server, which keeps no events; changes are derived while it is watched",
 };

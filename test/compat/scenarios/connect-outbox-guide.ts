@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseProperties } from '../../../src/storage/properties.ts';
 import { startOurConnect } from '../../../tools/peers/connect.ts';
@@ -8,6 +8,7 @@ import { Daemon, run } from '../../../tools/peers/process.ts';
 import { startOurs } from '../../../tools/peers/targets.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { readManual } from '../../support/docs/manual.ts';
 import { putConnector } from '../connect/capture-rig.ts';
 import type { Scenario } from '../scenario.ts';
 
@@ -28,7 +29,7 @@ export const connectOutboxGuideScenario: Scenario = {
   shows: 'the SQL, the configuration and the programs of docs/connect/outbox.md work as written',
   fullOnly: true,
   async run({ toolbox }) {
-    const page = readFileSync(join(toolbox.root, 'docs/connect/outbox.md'), 'utf8');
+    const page = readManual('docs/connect/outbox.md');
     const [setup = '', cleanup = '', monitoring = ''] = blocksOf(page, 'sql');
     const [connector = '', workerFile = ''] = blocksOf(page, 'properties');
     const workspace = new Workspace('outbox');

@@ -4,6 +4,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { run } from '../../../tools/peers/process.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { readManual } from '../../support/docs/manual.ts';
 import { readBlocks } from '../../support/docs/page.ts';
 import { writeShownFile } from '../../support/docs/snippets.ts';
 import { createProject, pack } from '../packed-package.ts';
@@ -52,11 +53,10 @@ async function withTarball(
 }
 
 /** Installs a project with the files of the manual's NestJS page. */
-async function installNestProject({ root }: Toolbox, workspace: Workspace, tarball: string): Promise<string> {
+async function installNestProject(workspace: Workspace, tarball: string): Promise<string> {
   const cwd = createProject(workspace, 'shop', { ...NEST_DEPENDENCIES, streamkeeper: `file:${tarball}` });
   await run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline'], { cwd, timeoutMs: LIMIT_MS });
-  for (const block of readBlocks(NEST_PAGE, readFileSync(join(root, NEST_PAGE), 'utf8')))
-    writeShownFile(cwd, block);
+  for (const block of readBlocks(NEST_PAGE, readManual(NEST_PAGE))) writeShownFile(cwd, block);
   return cwd;
 }
 
@@ -65,7 +65,7 @@ async function testNestStartedOnce(
   workspace: Workspace,
   tarball: string,
 ): Promise<string> {
-  const cwd = await installNestProject(toolbox, workspace, tarball);
+  const cwd = await installNestProject(workspace, tarball);
   copyFileSync(join(toolbox.sources, 'node/nestjs-once.spec.ts.txt'), join(cwd, 'src/once.spec.ts'));
   const clients = { kafkajs: {}, facade: { '^kafkajs$': 'streamkeeper/kafkajs' } };
   for (const [client, mapper] of Object.entries(clients)) {
@@ -98,7 +98,7 @@ async function testNestProject(
   workspace: Workspace,
   tarball: string,
 ): Promise<string> {
-  const cwd = await installNestProject(toolbox, workspace, tarball);
+  const cwd = await installNestProject(workspace, tarball);
   copyFileSync(join(toolbox.sources, 'node/jest-sandbox.spec.ts.txt'), join(cwd, 'src/sandbox.spec.ts'));
   for (const node of await toolbox.supportedNodes()) {
     say(`Jest on Node ${(await run(node, ['--version'])).stdout.trim()}`);

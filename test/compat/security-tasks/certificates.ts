@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { until } from '../../../tools/until.ts';
-import { repositoryPath } from '../../support/paths.ts';
+import { readManual } from '../../support/docs/manual.ts';
 import { type Site, withPkcs12 } from './site.ts';
 import { assertRefused, type Stage } from './stage.ts';
 import { configureBrokerLogin } from './users.ts';
@@ -58,7 +57,7 @@ export async function issueShortLived(site: Site): Promise<void> {
 
 /** The password listener accepts a certificate without `clientAuth`, but ZooKeeper's peers do not. */
 export async function undoWrongRenewal(site: Site): Promise<void> {
-  const page = readFileSync(repositoryPath('docs/operations/security-tasks.md'), 'utf8');
+  const page = readManual('docs/operations/security-tasks.md');
   const [, warning, backup] = /log for \[`(.+?)`.* restore `(.+?)`/.exec(page) ?? [];
   assert(warning !== undefined, 'the page does not say how to check a renewal');
   await site.shell(`issue wrong broker $'subjectAltName=IP:127.0.0.1,DNS:one.example.org\\nextendedKeyUsage=serverAuth'

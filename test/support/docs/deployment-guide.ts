@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { repositoryPath } from '../paths.ts';
+import { readManual } from './manual.ts';
 import { type Block, readBlocks } from './page.ts';
 
 /** The code blocks of a page whose test selects and runs them itself. */
@@ -12,7 +11,7 @@ export class Guide {
 
   constructor(page: string) {
     this.page = page;
-    this.blocks = readBlocks(page, readFileSync(repositoryPath(page), 'utf8'));
+    this.blocks = readBlocks(page, readManual(page));
     this.unused = new Set(this.blocks);
   }
 

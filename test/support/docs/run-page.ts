@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Workspace } from '../../../tools/workspace.ts';
-import { ROOT } from '../paths.ts';
 import { inClone, startsInClone } from './clone.ts';
+import { MANUAL_ROOT, readManual } from './manual.ts';
 import { type Block, isRun, readBlocks } from './page.ts';
 import { Transcript } from './transcript.ts';
 
@@ -19,7 +19,7 @@ export function hasPrograms(blocks: readonly Block[]): boolean {
 }
 
 /** The READMEs and every page below `docs`, relative to the repository. */
-export function pagePaths(root: string = ROOT): string[] {
+export function pagePaths(root: string = MANUAL_ROOT): string[] {
   const names = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' });
   const docs = names
     .filter((name) => name.endsWith('.md'))
@@ -29,10 +29,10 @@ export function pagePaths(root: string = ROOT): string[] {
 }
 
 /** The README and the pages below `docs` that have runnable blocks, by name. */
-export function readPages(root: string = ROOT): Map<string, Block[]> {
+export function readPages(root: string = MANUAL_ROOT): Map<string, Block[]> {
   const pages = pagePaths(root).map((path): [string, Block[]] => [
     path,
-    readBlocks(path, readFileSync(join(root, path), 'utf8')),
+    readBlocks(path, readManual(path, root)),
   ]);
   return new Map(pages.filter(([, blocks]) => hasPrograms(blocks)));
 }

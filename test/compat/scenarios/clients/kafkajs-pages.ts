@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../../tools/peers/process.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
+import { readManual } from '../../../support/docs/manual.ts';
 import { readBlocks, withoutNeeds } from '../../../support/docs/page.ts';
 import { linkPackages, PACKAGES_OF_PAGES, projectSetup } from '../../../support/docs/project.ts';
 import { runPage } from '../../../support/docs/run-page.ts';
@@ -31,7 +31,7 @@ async function runPages(
     installPackage(workspace);
     if (installed.length > 0) linkPackages(workspace, [...installed, toolbox.root]);
     for (const page of pages) {
-      const shown = readBlocks(page, readFileSync(join(toolbox.root, page), 'utf8'));
+      const shown = readBlocks(page, readManual(page));
       assert.deepEqual([...compileSnippets(workspace, shown)], []);
       const setup = projectSetup(workspace, page, runtime);
       await runPage(workspace, [setup, ...(installed.length > 0 ? shown.map(withoutNeeds) : shown)], true);
@@ -42,8 +42,8 @@ async function runPages(
 }
 
 /** Bun does not load what gives a page its ports, so the program is told where the broker is. */
-async function runWithBun({ toolbox, shared }: Context, bun: string): Promise<void> {
-  const [program, shown] = readBlocks(ADDONS, readFileSync(join(toolbox.root, ADDONS), 'utf8')).slice(-2);
+async function runWithBun({ shared }: Context, bun: string): Promise<void> {
+  const [program, shown] = readBlocks(ADDONS, readManual(ADDONS)).slice(-2);
   const address = '127.0.0.1:9092';
   assert(program?.text.includes(address) === true, `a program for ${address}`);
   const workspace = new Workspace('bun');
