@@ -124,6 +124,21 @@ export function leaderFailures(
   };
 }
 
+/**
+ * Any set of machines loses power at the same moment: all of them, or a random half. A run uses half of its faults, so there
+ * are several copies.
+ */
+export function jointPowerLosses(servers: readonly AnyServer[]): Fault[] {
+  const fault: Fault = {
+    name: 'power loss of several',
+    strike(random) {
+      const share = random.chance(0.5) ? 1 : 0.5;
+      return rackPowerLosses(servers.filter(() => random.chance(share))).strike(random);
+    },
+  };
+  return Array.from({ length: 8 }, () => fault);
+}
+
 /** All machines lose power together. */
 export function rackPowerLosses(servers: readonly AnyServer[]): Fault {
   return {

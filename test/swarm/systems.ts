@@ -1,13 +1,13 @@
 import { clientSystem } from './clients/clients-run.ts';
 import { clientPrograms } from './clients/programs/index.ts';
-import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
+import { clusterLosingPower, kafkaCluster } from './kafka/cluster/cluster-run.ts';
 import { coordinators } from './kafka/coordinators/coordinators-run.ts';
 import { handlers } from './kafka/handlers/handlers-run.ts';
 import { transforms } from './kafka/handlers/transforms-run.ts';
 import { maintenance } from './kafka/maintenance/maintenance-run.ts';
-import { movers } from './kafka/movers/movers-run.ts';
+import { movers, moversLosingPower } from './kafka/movers/movers-run.ts';
 import { security } from './kafka/security/security-run.ts';
-import { singleBroker } from './kafka/single-broker.ts';
+import { singleBroker, singleBrokerLosingPower } from './kafka/single-broker.ts';
 import { recipes } from './recipes/recipes-run.ts';
 import { streamsEquivalence } from './streams/equivalence/equivalence-run.ts';
 import { streams } from './streams/streams-run.ts';
@@ -28,6 +28,9 @@ export const systems: readonly SimulatedSystem[] = [
   streamsEquivalence(),
   ...clientPrograms.map(clientSystem),
   singleBroker(),
+  singleBrokerLosingPower(),
+  clusterLosingPower(),
+  moversLosingPower(),
   standaloneZooKeeper(),
   zooKeeperEnsemble(),
   changingZooKeeper(),

@@ -111,7 +111,7 @@ export class ControllerTerm {
       checkBrokers: () => this.brokersChanged(),
       elected: (partitions) => this.#reassignments.isrsChanged(partitions),
     });
-    this.#restarts = new UnseenRestarts(this.#machines, deps.store.election, deps.settledEpochs);
+    this.#restarts = new UnseenRestarts(this.#machines, deps);
     this.#brokersWatch = this.#slot('brokers changed', () => this.brokersChanged());
     this.#topicsWatch = this.#slot('topics changed', () => this.topicsChanged());
     this.#deletionsWatch = this.#slot('topic deletions changed', () => this.deletionsChanged());

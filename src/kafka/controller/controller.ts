@@ -35,6 +35,8 @@ export interface ControllerOptions {
   protocol: ControllerProtocol;
   /** A topic's id in this broker's metadata cache. Undefined or the zero UUID if there is none. */
   knownTopicId: (topic: string) => string | undefined;
+  /** Whether this broker's last shutdown was clean. */
+  hasStoppedCleanly: boolean;
   /** The leader epoch of a topic's new partitions. The default is 0. */
   firstLeaderEpoch?: ((topic: string) => number) | undefined;
   /** `auto.leader.rebalance.enable` and related settings. Null if disabled. */

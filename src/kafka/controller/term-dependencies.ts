@@ -41,6 +41,8 @@ export interface TermDependencies {
   recoveryWaitMs: () => number;
   protocol: ControllerProtocol;
   knownTopicId: (topic: string) => string | undefined;
+  /** Whether this broker's last shutdown was clean. */
+  hasStoppedCleanly: boolean;
   firstLeaderEpoch?: ((topic: string) => number) | undefined;
   /** Queues an event. It is dropped if the term ends before it runs. */
   enqueue(name: string, run: () => Promise<void>): void;

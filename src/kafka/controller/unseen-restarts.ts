@@ -1,6 +1,7 @@
 import type { PartitionContext, Replica } from './controller-context.ts';
 import type { Machines } from './machines.ts';
 import type { ElectionPort } from './ports.ts';
+import type { TermDependencies } from './term-dependencies.ts';
 
 /**
  * Whether a broker has restarted since an ISR was written, from the best case to the worst. It is `possible` if
@@ -17,14 +18,16 @@ type Restart = (typeof RESTARTS)[number];
 export class UnseenRestarts {
   readonly #machines: Machines;
   readonly #election: ElectionPort;
+  readonly #hasStoppedCleanly: boolean;
   /** By broker id. Null if the previous controller did not store them. */
   #settledEpochs: ReadonlyMap<number, number> | null;
   /** At the start of the term: the leaders that have restarted since their election. */
   readonly #restartedLeaders: Replica[] = [];
 
-  constructor(machines: Machines, election: ElectionPort, settledEpochs: ReadonlyMap<number, number> | null) {
+  constructor(machines: Machines, { store, settledEpochs, hasStoppedCleanly }: TermDependencies) {
     this.#machines = machines;
-    this.#election = election;
+    this.#election = store.election;
+    this.#hasStoppedCleanly = hasStoppedCleanly;
     this.#settledEpochs = settledEpochs;
   }
 
@@ -34,9 +37,12 @@ export class UnseenRestarts {
    * write of the state.
    */
   find(partition: PartitionContext, writtenZxid: number): void {
-    const { context } = this.#machines;
+    const { context, controllerId } = this.#machines;
     const { leadership, assignment } = partition;
-    if (leadership === null || assignment.replicas.length === 1) return;
+    if (leadership === null) return;
+    // Even an only replica needs a new epoch if it may have lost its log's end, or consumers that had read that end would
+    // skip the records that replace it. The controller knows only of its own broker that it has lost nothing.
+    if (this.#hasStoppedCleanly && assignment.replicas.every((id) => id === controllerId)) return;
     const members = [...new Set(leadership.isr)]
       .filter((brokerId) => context.mayLead(brokerId, partition))
       .map((brokerId) => ({ partition, brokerId, restart: this.#restartOf(brokerId, writtenZxid) }));

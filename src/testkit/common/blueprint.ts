@@ -5,6 +5,7 @@ import type { Env } from '../../env/env.ts';
 import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
 import type { EventHistory } from '../../events/history.ts';
+import { withApacheDurability } from '../../kafka/config/apache-defaults.ts';
 import { type BrokerConfig, loadBrokerConfig } from '../../kafka/config/broker-config.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../kafka/server/broker.ts';
 import type { ProvisionDependencies } from '../../kafka/server/startup/provision.ts';
@@ -108,7 +109,7 @@ export class Blueprint {
         nodeConfigSources,
       );
       logWarnings(log, warnings, this.layout.config);
-      return config;
+      return withApacheDurability(config);
     });
   }
 

@@ -68,6 +68,12 @@ export const defaultsOf43: Readonly<Record<string, string>> = {
   'group.share.partition.max.record.locks': '2000',
 };
 
+/** Our defaults that differ from Apache's. */
+const ownDefaults: Readonly<Record<string, number>> = {
+  'log.flush.interval.messages': 1,
+  'flush.messages': 1,
+};
+
 /** Share group keys that accept the wider range of 4.3. */
 const rangesOf43: Readonly<Record<string, string>> = {
   'group.share.max.size': '[1,...,1000]',
@@ -88,7 +94,7 @@ function sameNames(defs: ConfigDefs, facts: readonly ConfigFact[]): GoldenCase {
 function checkKey(fact: ConfigFact, definition: ConfigDef | undefined): void {
   assert(definition !== undefined, 'unknown key');
   assert.equal(definition.type, fact.type, 'type');
-  checkDefault(defaultsOf43[fact.name] ?? fact.default, definition);
+  checkDefault(ownDefaults[fact.name] ?? defaultsOf43[fact.name] ?? fact.default, definition);
   // The recording has `<text>` where Apache describes a validator in prose instead of a notation.
   if (fact.valid !== '<text>') {
     assert.equal(definition.valid?.text, rangesOf43[fact.name] ?? fact.valid, 'valid');

@@ -1,5 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { AlterOperation, alterBroker, alterTopic } from '../../../src/kafka/config/alter-configs.ts';
+import { withApacheDurability } from '../../../src/kafka/config/apache-defaults.ts';
 import {
   type BrokerConfig,
   loadBrokerConfig,
@@ -107,7 +108,7 @@ class Replay {
 
   constructor({ properties }: Session) {
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'golden' }));
-    this.initial = loadBrokerConfig(given).config;
+    this.initial = withApacheDurability(loadBrokerConfig(given).config);
   }
 
   private get config(): BrokerConfig {

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { withApacheDurability } from '../../../src/kafka/config/apache-defaults.ts';
 import { hold, settingsOf } from '../../support/kafka/conversation.ts';
 import { conversations } from '../../support/kafka/conversations/index.ts';
 import { startCluster } from '../../support/kafka/real-broker.ts';
@@ -46,10 +47,14 @@ describe('the broker responds like Apache for', () => {
     const { name } = conversation;
     test(name.replaceAll('-', ' '), async (t) => {
       const env = memoryEnv();
-      await using cluster = await startCluster(env, {
-        ...settingsOf(conversation),
-        ...conversation.settings,
-      });
+      await using cluster = await startCluster(
+        env,
+        {
+          ...settingsOf(conversation),
+          ...conversation.settings,
+        },
+        withApacheDurability,
+      );
       const [listener] = cluster.broker.listeners;
       assert(listener !== undefined);
       const talk = new Talk(env.net, { host: '127.0.0.1', port: listener.port });

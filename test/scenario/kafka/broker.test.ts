@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
+import { APACHE_DURABILITY } from '../../../src/kafka/config/apache-defaults.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import {
@@ -84,16 +85,19 @@ describe('a broker that crashes during writes', { timeout: 120_000 }, () => {
     await tellAll({ fall: (host) => host.kill(), keepsAcknowledged: true });
   });
 
-  it('has every acknowledged record after a power loss when it flushes each one', async () => {
+  it('has every acknowledged record after a power loss', async () => {
     await tellAll({
-      settings: { 'log.flush.interval.messages': '1' },
       fall: (host) => host.crash(),
       keepsAcknowledged: true,
     });
   });
 
   it('has a beginning of what was written, and continues from there, after a power loss without flushes', async () => {
-    const outcomes = await tellAll({ fall: (host) => host.crash(), keepsAcknowledged: false });
+    const outcomes = await tellAll({
+      settings: APACHE_DURABILITY,
+      fall: (host) => host.crash(),
+      keepsAcknowledged: false,
+    });
 
     if (!RUNS_ALL_SEEDS) return;
     assert.ok(
@@ -103,7 +107,11 @@ describe('a broker that crashes during writes', { timeout: 120_000 }, () => {
   });
 
   it('does the same events in the same order for the same seed', async () => {
-    const story: Story = { fall: (host) => host.crash(), keepsAcknowledged: false };
+    const story: Story = {
+      settings: APACHE_DURABILITY,
+      fall: (host) => host.crash(),
+      keepsAcknowledged: false,
+    };
 
     assert.deepEqual(await tell(6, story), await tell(6, story));
   });

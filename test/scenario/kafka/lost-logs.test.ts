@@ -170,7 +170,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       await start(cluster, 3, 1, 2);
       await inSync(cluster, 3);
       assert.equal(recordsOf(cluster, 3), 10);
-      assert.ok(logged(cluster, /may have lost records: its host stopped before the log was flushed/));
+      assert.ok(logged(cluster, /may have lost records: its host stopped without a clean shutdown/));
     }));
 
   it('leads after a power failure once min.insync.replicas is lowered, which loses what only the others have', () =>
@@ -310,7 +310,7 @@ describe('a partition with a replica that never returns', () => {
     }));
 
   it('recovers when the controller changes during the wait', () =>
-    new ClusterSimulation(4).run(3, async (cluster) => {
+    new ClusterSimulation(4, { 'min.insync.replicas': '1' }).run(3, async (cluster) => {
       await createLedger(cluster);
       cutPower(cluster, 1, 2, 3);
       await start(cluster, 1, 2);

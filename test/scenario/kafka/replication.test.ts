@@ -90,7 +90,7 @@ describe('replicas on three brokers', () => {
   });
 
   story('go on with one of three, which the others follow later', async (cluster) => {
-    await cluster.createTopic('t', [[1, 2, 3]]);
+    await cluster.createTopic('t', [[1, 2, 3]], { 'min.insync.replicas': '1' });
     assert.equal(await produce(cluster, 1, 'one'), ErrorCode.NONE);
     cluster.kill(2);
     cluster.kill(3);

@@ -73,7 +73,7 @@ async function startWithHungTask({ env, admin, producer, cluster }: Setup, exact
     return keys.sort().join(' ');
   };
   const committed = async () => {
-    const offsets = (await admin.listConsumerGroupOffsets(['app'])).get('app');
+    const offsets = (await admin.listConsumerGroupOffsets(['app'], { requireStable: true })).get('app');
     return {
       offsets: ['in-0', 'in-1'].map((name) => offsets?.get(name)?.offset ?? 0),
       output: await keysIn('out'),

@@ -93,6 +93,7 @@ export class ControllerHarness {
     for (const id of brokers) store.registrations.set(id, { id, epoch: id, rack: null, endpoints: [] });
     for (const [name, given] of Object.entries(partitions)) this.addPartition(name, given);
     this.controller = new Controller({
+      hasStoppedCleanly: true,
       env: {
         clock: time,
         timers: time,

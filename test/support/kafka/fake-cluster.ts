@@ -113,6 +113,7 @@ export class FakeCluster {
     const events = new EventHistory({ kind: 'broker', id }, this.#env.clock);
     events.subscribe((event) => this.events.push(event));
     const controller = new Controller({
+      hasStoppedCleanly: true,
       events,
       env: this.#env,
       brokerId: id,

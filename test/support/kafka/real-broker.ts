@@ -1,5 +1,5 @@
 import type { Env } from '../../../src/env/env.ts';
-import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
+import { type BrokerConfig, loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 
@@ -23,6 +23,7 @@ const DEFAULTS = {
 export async function startCluster(
   env: Env,
   overrides: Readonly<Record<string, string>> = {},
+  adjust = (config: BrokerConfig): BrokerConfig => config,
 ): Promise<RunningCluster> {
   const zookeeper = await startZooKeeperServer(env, {
     dataDir: '/zookeeper',
@@ -32,7 +33,7 @@ export async function startCluster(
   try {
     const properties = { ...DEFAULTS, 'zookeeper.connect': zookeeper.address, ...overrides };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    const broker = await startBroker(env, loadBrokerConfig(given).config);
+    const broker = await startBroker(env, adjust(loadBrokerConfig(given).config));
     return {
       broker,
       zookeeper,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { closeConnection } from '../../../src/kafka/api/common/handler.ts';
+import { APACHE_DURABILITY } from '../../../src/kafka/config/apache-defaults.ts';
 import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
@@ -49,6 +50,8 @@ export class ScriptedTransactions {
   constructor(protocol2: 'off' | 'served' | 'on', isOld = false) {
     this.isOld = isOld;
     this.simulation = new BrokerSimulation(3, {
+      // Without fsyncs, a transaction is complete before the next begins, so the only retries are the scripted ones.
+      ...APACHE_DURABILITY,
       'transaction.partition.verification.enable': `${!isOld}`,
       'streamkeeper.transactions.v2': protocol2,
       'auto.create.topics.enable': 'false',

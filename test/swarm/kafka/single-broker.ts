@@ -1,6 +1,7 @@
 import type { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../src/env/sim/supervised-server.ts';
+import { APACHE_DURABILITY } from '../../../src/kafka/config/apache-defaults.ts';
 import { buildBrokerConfig, loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../../../src/kafka/server/broker.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
@@ -14,6 +15,7 @@ import {
   endsWithinDiskCalls,
   fullDisks,
   isolations,
+  jointPowerLosses,
   lostResponses,
   partitions,
   powerLosses,
@@ -49,14 +51,19 @@ const SETTLE_WITHIN_MS = 240_000;
 const SMALL = { 'log.segment.bytes': '8192', 'log.index.interval.bytes': '256' };
 
 /**
- * Which failures a run has, and so which data may be lost. Kafka's acknowledgement only guarantees the page
- * cache: with one replica, a record is sure to survive a power loss only if every record is flushed.
+ * Which failures a run has, and so which data may be lost. Each record is flushed by default. The other runs
+ * have Apache's defaults, with which an acknowledgement guarantees only the page cache.
  */
 type Durability = 'process crashes' | 'power losses, each record flushed' | 'power losses, nothing flushed';
 
 /** A standalone ZooKeeper, one broker, producers and a consumer group; `settings` of the broker come last. */
 export function singleBroker(settings: Readonly<Record<string, string>> = {}): SimulatedSystem {
   return { name: 'kafka', build: (sim) => new SingleBrokerRun(sim, settings) };
+}
+
+/** The same with the default settings for flushing, while any set of hosts loses power. */
+export function singleBrokerLosingPower(settings: Readonly<Record<string, string>> = {}): SimulatedSystem {
+  return { name: 'kafka-power-single', build: (sim) => new SingleBrokerRun(sim, settings, true) };
 }
 
 class SingleBrokerRun implements SystemRun {
@@ -95,7 +102,7 @@ class SingleBrokerRun implements SystemRun {
   private readonly slowReaders: SlowReaders;
   private readonly admin: Route;
 
-  constructor(sim: Simulation, settings: Readonly<Record<string, string>>) {
+  constructor(sim: Simulation, settings: Readonly<Record<string, string>>, hasJointPowerLosses = false) {
     this.sim = sim;
     const random = sim.random.fork();
     this.random = random;
@@ -104,7 +111,8 @@ class SingleBrokerRun implements SystemRun {
       'power losses, each record flushed',
       'power losses, nothing flushed',
     ];
-    this.durability = kinds[random.below(kinds.length)] ?? 'process crashes';
+    const drawn = kinds[random.below(kinds.length)] ?? 'process crashes';
+    this.durability = hasJointPowerLosses ? 'power losses, each record flushed' : drawn;
     const partitions = 1 + random.below(3);
     this.targets = Array.from({ length: partitions }, (_, partition) => ({ topic: TOPIC, partition }));
     this.slowReaders = new SlowReaders(sim.random.branch('slow readers'));
@@ -117,7 +125,10 @@ class SingleBrokerRun implements SystemRun {
     this.addKeepers(sim.random.branch('offsets'));
     this.admin = this.routeOf('admin');
     this.reader = this.readerOf('checker', this.admin);
-    this.faults = this.drawFaults();
+    this.faults = [
+      ...this.drawFaults(),
+      ...(hasJointPowerLosses ? jointPowerLosses([this.zookeeper, this.broker]) : []),
+    ];
     this.phases = new LogPhases(sim.random);
     this.description = `1 broker (${this.durability}), ${partitions} partitions, ${producers} producers, ${members} members${this.phases.description}`;
   }
@@ -312,8 +323,7 @@ class SingleBrokerRun implements SystemRun {
       'group.min.session.timeout.ms': '500',
       ...SMALL,
     };
-    if (this.durability === 'power losses, each record flushed')
-      settings['log.flush.interval.messages'] = '1';
+    if (this.durability !== 'power losses, each record flushed') Object.assign(settings, APACHE_DURABILITY);
     Object.assign(settings, this.slowReaders.settings, overrides);
     const given = Object.entries(settings).map(([key, value]) => ({ key, value, where: 'the simulation' }));
     return new SupervisedServer<{ broker: Broker; failure: Promise<unknown> }>({

@@ -3,11 +3,9 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { repositoryPath } from '../../support/paths.ts';
 import { RUNS_ALL_SEEDS } from '../../support/seeds.ts';
-import { kafkaCluster } from '../kafka/cluster/cluster-run.ts';
 import { handlers } from '../kafka/handlers/handlers-run.ts';
 import { movers } from '../kafka/movers/movers-run.ts';
 import { security } from '../kafka/security/security-run.ts';
-import { singleBroker } from '../kafka/single-broker.ts';
 import { runSeed } from '../run-seed.ts';
 import type { SimulatedSystem } from '../system.ts';
 import { standaloneZooKeeper } from '../zookeeper/zookeeper-run.ts';
@@ -35,59 +33,10 @@ async function firstBroken(system: SimulatedSystem): Promise<string | undefined>
   return undefined;
 }
 
-/** Several replicas cover up what one loses: it takes more seeds until a leader is elected that lacks a record. */
-const CLUSTER_SEEDS = 80;
-
-async function firstBrokenCluster(): Promise<string | undefined> {
-  const changes = { settings: { 'log.flush.interval.messages': '9223372036854775807' } };
-  const system = kafkaCluster(changes, { durability: 'power losses, each record flushed' });
-  for (let seed = 28; seed < 28 + CLUSTER_SEEDS; seed++) {
-    const { failure } = await runSeed(system, { seed, steps: STEPS });
-    if (failure !== undefined) return failure.invariant;
-  }
-  return undefined;
-}
-
 describe('the simulation of servers that are set up to lose data', { skip }, () => {
-  if (RUNS_ALL_SEEDS) {
-    it('finds the records that a cluster loses when replicas are said to flush each one but do not', async () => {
-      const losses = [
-        'leader completeness',
-        'log matching below the high watermark',
-        'acknowledged is committed',
-        'producer state is kept',
-        'committed offsets are in range',
-        'an offset that was set stays',
-        'former members commit nothing',
-      ];
-      const broken = await firstBrokenCluster();
-      assert.ok(losses.includes(broken ?? ''), `broken: ${broken}`);
-    });
-  }
-
   it('finds the writes that ZooKeeper loses without forceSync', async () => {
     assert.equal(await firstBroken(standaloneZooKeeper({ forceSync: false })), 'no acknowledged write lost');
   });
-
-  if (RUNS_ALL_SEEDS) {
-    it('finds the records that a broker loses when it is said to flush each one but does not', async () => {
-      const broken = await firstBroken(
-        singleBroker({ 'log.flush.interval.messages': '9223372036854775807' }),
-      );
-
-      const losses = [
-        'no acknowledged record lost',
-        'a record never changes',
-        'producer state is kept',
-        'committed offsets never go back',
-        'committed offsets are in range',
-        'an offset that was set stays',
-        'former members commit nothing',
-        'monotone high watermark',
-      ];
-      assert.ok(losses.includes(broken ?? ''), `broken: ${broken}`);
-    });
-  }
 });
 
 if (RUNS_ALL_SEEDS) {

@@ -161,7 +161,7 @@ export class LocalLog {
       this.removeLeftovers(baseOffset);
       // Recovery does not rebuild indexes below the recovery point, so write them now if the segment may end
       // up there without another flush.
-      active.seal(this.flusher.reachesEnd ? 'now' : 'soon');
+      active.seal(this.flusher.recoveryStart >= this.logEndOffset ? 'now' : 'soon');
       const segment = this.create(baseOffset);
       this.setEnd(this.logEndOffset);
       return segment;

@@ -34,7 +34,6 @@ export interface LogAppenderDependencies {
   readonly epochs: () => LeaderEpochCache | undefined;
   /** Throws KAFKA_STORAGE_ERROR if the log is closed. */
   readonly checkOpen: () => void;
-  readonly flush: () => Promise<void>;
   /** Writes the topic id and the leader epochs again. */
   readonly rewriteMetadata: () => void;
 }
@@ -159,7 +158,7 @@ export class LogAppender {
 
   private flushIfDue(): Promise<void> | undefined {
     if (!this.isFlushDue) return undefined;
-    const flushed = this.deps.flush();
+    const flushed = this.deps.local.flusher.flush();
     // Callers that await the flush get the error. Otherwise it is enough that the directory goes offline.
     flushed.catch(() => undefined);
     return flushed;

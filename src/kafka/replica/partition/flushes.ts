@@ -27,7 +27,7 @@ export class Flushes {
   private readonly timers: Timers;
   private readonly partition: FlushedPartition;
   /** The most recently started flush. */
-  private latest: Promise<boolean> | undefined;
+  private latest: { readonly flushed: Promise<void>; readonly done: Promise<boolean> } | undefined;
 
   constructor(timers: Timers, partition: FlushedPartition) {
     this.timers = timers;
@@ -36,19 +36,20 @@ export class Flushes {
 
   /** Resolves to true when the records that a flush covers are durable, or to false if the log is gone. */
   follow(log: UnifiedLog, flushed: Promise<void>): Promise<boolean> {
+    if (this.latest?.flushed === flushed) return this.latest.done;
     const done = this.repeat(log, flushed).then((isDone) => {
-      if (this.latest === done) this.latest = undefined;
+      if (this.latest?.done === done) this.latest = undefined;
       if (isDone) this.partition.onDone();
       return isDone;
     });
-    this.latest = done;
+    this.latest = { flushed, done };
     return done;
   }
 
   /** Like {@link Flushes.follow}, for the whole log. Returns undefined if no flush is due. */
   due(log: UnifiedLog): Promise<boolean> | undefined {
     if (!log.isFlushDue) return undefined;
-    return this.latest ?? this.follow(log, log.flush());
+    return this.latest?.done ?? this.follow(log, log.flush());
   }
 
   private async repeat(begunIn: UnifiedLog, begun: Promise<void>): Promise<boolean> {

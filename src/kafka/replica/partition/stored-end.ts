@@ -1,4 +1,4 @@
-import { type LogOffsetMetadata, offsetOnly } from '../../log/common/log-types.ts';
+import type { LogOffsetMetadata } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 
 /**
@@ -6,6 +6,5 @@ import type { UnifiedLog } from '../../log/unified-log.ts';
  * the page cache, and flushed if `flush.messages` requires it. Apache's append returns only after both.
  */
 export function storedEnd(log: UnifiedLog): LogOffsetMetadata {
-  if (log.isFlushDue) return offsetOnly(log.recoveryPoint);
-  return log.writes.end;
+  return log.isFlushDue ? log.flusher.durableEnd : log.writes.end;
 }

@@ -3,6 +3,7 @@ import { generateKeyPair } from 'node:crypto';
 import { promisify } from 'node:util';
 import { type InitialCredential, startKraftNode } from '../../../../src/embedded/kraft/node.ts';
 import type { Env } from '../../../../src/env/env.ts';
+import { withApacheDurability } from '../../../../src/kafka/config/apache-defaults.ts';
 import {
   type BrokerConfig,
   type GivenProperty,
@@ -77,7 +78,7 @@ async function startInCluster(
     }),
   ]);
   await initializeCluster(env, config, request);
-  const broker = await startBroker(env, config, options);
+  const broker = await startBroker(env, withApacheDurability(config), options);
   return { broker, close: () => broker.close() };
 }
 
@@ -99,7 +100,12 @@ export const kafkaOperations: Operations = {
       },
     };
     const start = zookeeper === '' ? startKraftNode : startInCluster;
-    const started = await start(env, node, options, request);
+    const started = await start(
+      env,
+      { ...node, config: withApacheDurability(node.config) },
+      options,
+      request,
+    );
     servers.set(name, { observed, ...started });
   },
   async rsaKeyPair(): Promise<object> {
@@ -110,7 +116,10 @@ export const kafkaOperations: Operations = {
     };
   },
   async zookeeperModeBroker({ name, settings }: StartRequest): Promise<void> {
-    const broker = await startBroker(envFor(name), loadBrokerConfig(propertiesOf(settings)).config);
+    const broker = await startBroker(
+      envFor(name),
+      withApacheDurability(loadBrokerConfig(propertiesOf(settings)).config),
+    );
     servers.set(name, { broker, close: () => broker.close() });
   },
 };

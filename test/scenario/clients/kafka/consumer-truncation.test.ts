@@ -80,6 +80,45 @@ describe('a log that was truncated below the position of a consumer', () => {
     });
   });
 
+  it('is read again after the crash of a single broker, which keeps its leader epoch only after a clean stop', async () => {
+    await new ClusterSimulation(62).run(1, async (servers) => {
+      await servers.createTopic(TOPIC, [[1]]);
+      const { env } = servers.sim.host('client');
+      const producer = new Producer<string, string>(env, {
+        bootstrapServers: 'broker-1:9092',
+        idempotence: false,
+      });
+      const send = async (values: readonly string[]): Promise<void> => {
+        for (const value of values) await producer.send({ topic: TOPIC, partition: 0, value });
+      };
+      const segment = `/kafka/${TOPIC}-0/00000000000000000000.log`;
+      await send(['kept']);
+      await servers.stop(1);
+      await servers.startBroker(1);
+      const keptBytes = servers.host(1).env.disk.stat(segment)?.size ?? 0;
+      await send(['lost 0', 'lost 1']);
+      assert.equal((await servers.partitions(TOPIC))[0]?.leaderEpoch, 0);
+      const consumer = new Consumer<Buffer, string>(env, {
+        bootstrapServers: 'broker-1:9092',
+        valueDeserializer: stringSerde,
+        autoOffsetReset: 'earliest',
+      });
+      consumer.assign([{ topic: TOPIC, partition: 0 }]);
+      await take(consumer, 3);
+
+      servers.kill(1);
+      servers.host(1).restart();
+      const file = servers.host(1).env.disk.open(segment, 'write');
+      file.truncate(keptBytes);
+      file.close();
+      await servers.startBroker(1);
+      await send(['new 0', 'new 1', 'new 2']);
+      assert.deepEqual((await take(consumer, 1))[0], 'new 0');
+      await consumer.close();
+      await producer.close();
+    });
+  });
+
   it('makes a consumer of the facade skip nothing of the batch in its handler', async () => {
     const values = new Set<string>();
     let release = (): void => undefined;

@@ -115,6 +115,7 @@ describe("a log's work on other threads", () => {
   it('follows its directory to another name', () =>
     play(INDEXED, async ({ sim, host, log }) => {
       fill(log, 20);
+      log.roll();
       const flushed = log.flush();
       const flow = host.disk.stall();
       await sim.advance(5);

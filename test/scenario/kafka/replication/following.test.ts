@@ -250,6 +250,7 @@ describe('an ISR', () => {
   });
 });
 
+// The checkpoint is one below the recovery point, because the active segment's indexes are not synced.
 describe('a follower whose log was truncated below its recovery point', () => {
   it('leads only once recovery would check its new records', async () => {
     const cluster = await ReplicaCluster.start(2);
@@ -263,7 +264,7 @@ describe('a follower whose log was truncated below its recovery point', () => {
     cluster.elect(2);
     assert.notEqual(node.append('d').error, ErrorCode.NONE);
     await cluster.until('it leads', () => node.partition.isLeader);
-    assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 1\n');
+    assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 0\n');
     await cluster.close();
   });
 
@@ -276,10 +277,10 @@ describe('a follower whose log was truncated below its recovery point', () => {
     const recoveryPoint = () => node.disk.readFile('/data/recovery-point-offset-checkpoint').toString();
     node.logManager.checkpoints.writeRecoveryPoints();
     await cluster.run(10);
-    assert.equal(recoveryPoint(), '0\n1\nt 0 3\n');
+    assert.equal(recoveryPoint(), '0\n1\nt 0 2\n');
     node.partition.truncateTo(1);
     assert.equal(await node.partition.settled(), true);
-    assert.equal(recoveryPoint(), '0\n1\nt 0 1\n');
+    assert.equal(recoveryPoint(), '0\n1\nt 0 0\n');
     assert.equal(node.partition.settled(), undefined);
     await cluster.close();
   });
@@ -298,7 +299,7 @@ describe('a follower whose log was truncated below its recovery point', () => {
     assert.notEqual(node.partition.pendingTruncationCheckpoint, undefined);
     node.disks.isOutOfDescriptors = false;
     await cluster.until('recovery knows', () => node.partition.pendingTruncationCheckpoint === undefined);
-    assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 1\n');
+    assert.equal(node.disk.readFile('/data/recovery-point-offset-checkpoint').toString(), '0\n1\nt 0 0\n');
     await cluster.close();
   });
 });

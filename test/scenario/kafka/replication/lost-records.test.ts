@@ -207,7 +207,7 @@ scenario('a follower whose disk is slow when a leader epoch begins, with every r
   async tell(cluster) {
     const { append, acknowledged } = writer(cluster);
     const { log } = cluster.node(2);
-    log.flush = () => new Promise<void>(() => undefined);
+    Object.assign(log.flusher, { flush: () => new Promise<void>(() => undefined) });
     append(1, 'a');
     await cluster.until('the follower has it in memory', () => log.logEndOffset === 1);
     await cluster.run(1000);

@@ -7,6 +7,7 @@ import {
   type Fault,
   fullDisks,
   isolations,
+  jointPowerLosses,
   lostResponses,
   partitions,
   powerLosses,
@@ -27,6 +28,7 @@ import type { ZooKeeperTap } from './zookeeper-tap.ts';
 export function clusterFaults(parts: {
   sim: Simulation;
   durability: Durability;
+  hasJointPowerLosses?: boolean | undefined;
   tap: ZooKeeperTap;
   brokers: Brokers;
   zooKeepers: ZooKeeperServers;
@@ -56,6 +58,7 @@ export function clusterFaults(parts: {
   return [
     processKills(brokers),
     ...machines,
+    ...(parts.hasJointPowerLosses ? jointPowerLosses([...brokers, ...zooKeepers]) : []),
     restarts(sim, brokers),
     logDirFailures(brokers, parts.brokers.logDirs),
     chosenBrokerFailures(sim, { name: 'controller falls', choose: controller }, falls),

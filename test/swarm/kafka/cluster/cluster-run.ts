@@ -36,23 +36,15 @@ import {
   type ClusterShape,
   describeShape,
   drawShape,
+  losingPower,
   OFFSETS_PARTITIONS,
   OFFSETS_TOPIC,
   type TopicShape,
 } from './shape.ts';
 import { siteOf } from './site.ts';
-import { drawLoneReplica } from './troubles/lone-replica.ts';
-import { drawDeletedLog, drawLostDisk } from './troubles/lost-disks.ts';
+import { drawAnyTrouble } from './troubles/draw.ts';
 import { Stage } from './troubles/stage.ts';
-import { drawStorageTrouble } from './troubles/storage-troubles.ts';
-import {
-  drawOvertaking,
-  drawRollBehindWrites,
-  drawTrouble,
-  drawTroubleOfStreams,
-  shapeFor,
-  type Trouble,
-} from './troubles/troubles.ts';
+import { shapeFor, type Trouble } from './troubles/troubles.ts';
 import { ZooKeeperTap } from './zookeeper-tap.ts';
 
 const GROUP = 'readers';
@@ -65,11 +57,13 @@ const SETTLE_WITHIN_MS = 240_000;
 const SERVE_AT_FIRST_WITHIN_MS = 60_000;
 
 /** Three to five brokers on an ensemble, with clients of all kinds. `fixed` overrides what the seed draws. */
-export function kafkaCluster(
-  changes: BrokerChanges = {},
-  fixed: Partial<ClusterShape> = {},
-): SimulatedSystem {
-  return { name: 'kafka-cluster', build: (sim) => new ClusterRun(sim, changes, fixed) };
+export function kafkaCluster(): SimulatedSystem {
+  return { name: 'kafka-cluster', build: (sim) => new ClusterRun(sim, {}, false) };
+}
+
+/** The same with default settings, while any set of hosts loses power. No election excuses the loss of a record. */
+export function clusterLosingPower(changes: BrokerChanges = {}): SimulatedSystem {
+  return { name: 'kafka-power-cluster', build: (sim) => new ClusterRun(sim, changes, true) };
 }
 
 class ClusterRun implements SystemRun {
@@ -106,7 +100,7 @@ class ClusterRun implements SystemRun {
   private work: Promise<void>[] = [];
   private isOver = false;
 
-  constructor(sim: Simulation, changes: BrokerChanges, fixed: Partial<ClusterShape>) {
+  constructor(sim: Simulation, changes: BrokerChanges, losesPower: boolean) {
     this.sim = sim;
     const random = sim.random.fork();
     this.random = random;
@@ -114,17 +108,10 @@ class ClusterRun implements SystemRun {
     const troubles = sim.random.branch('troubles');
     const streams = sim.random.branch('streams');
     const hasStreams = streams.chance(0.4);
-    const ofStreams = sim.random.branch('troubles of streams');
-    const trouble =
-      drawTrouble(troubles) ??
-      (hasStreams ? drawTroubleOfStreams(ofStreams) : undefined) ??
-      drawOvertaking(sim.random.branch('overtaking')) ??
-      drawRollBehindWrites(sim.random.branch('roll behind writes')) ??
-      drawStorageTrouble(sim.random.branch('storage troubles')) ??
-      drawLostDisk(sim.random.branch('lost disk')) ??
-      drawLoneReplica(sim.random.branch('lone replica')) ??
-      drawDeletedLog(sim.random.branch('deleted log'));
-    this.shape = { ...(trouble === undefined ? drawn : shapeFor(trouble, drawn)), ...fixed };
+    const trouble = losesPower ? undefined : drawAnyTrouble(sim.random, troubles, hasStreams);
+    const usual = trouble === undefined ? drawn : shapeFor(trouble, drawn);
+    this.shape = losesPower ? losingPower(drawn) : usual;
+    if (losesPower) this.durability.forbidLapses();
     this.history = new KafkaHistory<Observation>(this.makeRules(), (...args) => this.standing(...args));
     const names = new PartitionNames();
     const tell = (observation: ClusterObservation): void => this.saw(observation);
@@ -150,7 +137,7 @@ class ClusterRun implements SystemRun {
     this.streaming = hasStreams ? this.makeStreaming(streams) : undefined;
     const powerLost = (broker: number): void => this.saw({ kind: 'power lost', broker });
     const { brokers, zooKeepers } = this;
-    const faults = clusterFaults({ sim, durability: shape.durability, tap, brokers, zooKeepers, powerLost });
+    const faults = clusterFaults({ ...shape, sim, tap, brokers, zooKeepers, powerLost });
     this.trouble = trouble;
     this.troubles = troubles;
     // Most fault scenarios complete only when few other faults interfere.

@@ -2,6 +2,7 @@ import type { Env } from '../../../../src/env/env.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import { EventHistory } from '../../../../src/events/history.ts';
+import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { type Broker, startBroker } from '../../../../src/kafka/server/broker.ts';
@@ -246,13 +247,11 @@ export class Brokers {
       // Records have arbitrary timestamps.
       'log.retention.ms': '-1',
       'log.index.interval.bytes': '256',
+      ...(shape.durability === 'power losses, each record flushed' ? {} : APACHE_DURABILITY),
       ...(shape.minIsr === undefined
         ? {}
         : { 'min.insync.replicas': String(shape.minIsr), 'default.replication.factor': '3' }),
       ...(shape.protocol === undefined ? {} : { 'inter.broker.protocol.version': shape.protocol }),
-      ...(shape.durability === 'power losses, each record flushed'
-        ? { 'log.flush.interval.messages': '1' }
-        : {}),
       ...prepared,
       ...this.changes.settings,
     };

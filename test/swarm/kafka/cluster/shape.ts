@@ -16,8 +16,8 @@ export interface TopicShape {
 }
 
 /**
- * Which failures a run has, and so which data may be lost. An acknowledgement means that the records are in
- * the page caches of all in-sync replicas; `flush.messages` strengthens that.
+ * Which failures a run has, and so which data may be lost. Each record is flushed by default. The other runs
+ * have Apache's defaults, with which an acknowledgement means that the records are in the page caches of all in-sync replicas.
  */
 export type Durability =
   | 'process crashes'
@@ -29,6 +29,8 @@ export interface ClusterShape {
   readonly zooKeepers: number;
   readonly logDirs: number;
   readonly durability: Durability;
+  /** Any set of hosts can lose power at the same moment. */
+  readonly hasJointPowerLosses?: boolean;
   readonly topics: readonly TopicShape[];
   readonly producers: number;
   readonly members: number;
@@ -74,6 +76,16 @@ export function drawShape(random: SimRandom): ClusterShape {
     protocol: undefined,
     adminPauseMs: random.chance(0.6) ? 200 + random.below(4000) : undefined,
   };
+}
+
+/** The shape with the default settings for flushing, `min.insync.replicas` and unclean elections, and power losses of any hosts. */
+export function losingPower(shape: ClusterShape): ClusterShape {
+  const topics = shape.topics.map((topic) => ({
+    ...topic,
+    minIsr: topic.replicationFactor >= 3 ? 2 : 1,
+    unclean: false,
+  }));
+  return { ...shape, topics, durability: 'power losses, each record flushed', hasJointPowerLosses: true };
 }
 
 function drawTopic(random: SimRandom, index: number, brokers: number): TopicShape {

@@ -115,7 +115,7 @@ export class LedgerCluster {
   makeFaults(): Fault[] {
     const { sim, tap, brokers, zooKeepers, shape } = this;
     const powerLost = (): void => undefined;
-    return clusterFaults({ sim, durability: shape.durability, tap, brokers, zooKeepers, powerLost });
+    return clusterFaults({ ...shape, sim, tap, brokers, zooKeepers, powerLost });
   }
 
   bringUp(): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
 import type { BrokerChanges } from '../cluster/servers.ts';
-import { describeShape } from '../cluster/shape.ts';
+import { describeShape, losingPower } from '../cluster/shape.ts';
 import { drawShape, LedgerCluster } from './ledger-cluster.ts';
 import { Mover } from './mover.ts';
 
@@ -17,6 +17,11 @@ export function movers(changes: MoversChanges = {}): SimulatedSystem {
   return { name: 'kafka-transactions', build: (sim) => new MoversRun(sim, changes) };
 }
 
+/** The same with default settings, while any set of hosts loses power. */
+export function moversLosingPower(): SimulatedSystem {
+  return { name: 'kafka-power-transactions', build: (sim) => new MoversRun(sim, {}, true) };
+}
+
 class MoversRun implements SystemRun {
   readonly description: string;
   readonly faults: SystemRun['faults'];
@@ -24,10 +29,10 @@ class MoversRun implements SystemRun {
   private readonly cluster: LedgerCluster;
   private readonly movers: readonly Mover[];
 
-  constructor(sim: Simulation, changes: MoversChanges) {
+  constructor(sim: Simulation, changes: MoversChanges, losesPower = false) {
     this.changes = changes;
     const random = sim.random.fork();
-    const shape = drawShape(random);
+    const shape = losesPower ? losingPower(drawShape(random)) : drawShape(random);
     this.cluster = new LedgerCluster(sim, random, shape, changes);
     const { bootstrapServers } = this.cluster;
     // Only compressed batches are validated on other threads.

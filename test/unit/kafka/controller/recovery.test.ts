@@ -218,7 +218,12 @@ describe('A new controller', () => {
       [1, 2, 3],
       ['t-0: leader 1, epoch 6, ISR 1,2,3'],
     ],
-    ['keeps the leader epoch of a single replica', { replicas: [1] }, [1], []],
+    [
+      'gives a single replica on another broker a new leader epoch',
+      { replicas: [1] },
+      [1],
+      ['t-0: leader 1, epoch 6, ISR 1'],
+    ],
     [
       'replaces an absent leader',
       { replicas: [5, 1] },

@@ -91,6 +91,7 @@ const TABLE: Record<keyof LogConfig, () => Promise<void>> = {
     append();
     log.roll();
     for (let index = 0; index < 5; index++) append();
+    log.roll();
     await log.flush();
     const [first = '', second = ''] = files('.index');
     assert.deepEqual([size(first), size(second)], [0, 32]);

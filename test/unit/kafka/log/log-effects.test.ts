@@ -72,17 +72,19 @@ describe('a roll', () => {
     ],
   );
 
-  it('writes the indexes at once only if a flush reaches the log end', async ({ mock }) => {
-    const { log } = await logBed([0]);
+  it('writes the indexes at once only if recovery would skip the full segment', async ({ mock }) => {
+    const { log, env } = await logBed([0, 0]);
     const roll = () => {
       const seal = mock.method(log.cleanable.segments.active, 'seal').mock;
       log.roll();
       return seal.calls[0]?.arguments;
     };
-    const flushed = log.flush();
+    assert.deepEqual(roll(), ['soon']);
+    await env.pass();
+    log.truncateTo(1);
     assert.deepEqual(roll(), ['now']);
-    await flushed;
     log.appendAsLeader(testBatch(), 0);
+    await log.flush();
     assert.deepEqual(roll(), ['soon']);
   });
 

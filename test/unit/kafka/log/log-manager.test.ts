@@ -161,8 +161,7 @@ describe('log manager', () => {
     log.appendAsLeader(testBatch(), 0);
     await log.flush();
     const named = manager.getOrCreate(partition(2), NEW);
-    // Neither its files nor their names are durable. Both syncs fail at once, and neither failure may go
-    // unhandled.
+    // Its names are not durable yet, so its flush needs a descriptor.
     const fresh = manager.getOrCreate(partition(3), NEW);
     fresh.appendAsLeader(testBatch(), 0);
     disks.isOutOfDescriptors = true;
@@ -173,7 +172,7 @@ describe('log manager', () => {
     await assert.rejects(async () => named.topicIdWritten(), namesRemedy);
     while (log.logEndOffset < 20) log.appendAsLeader(testBatch(), 1);
     assert.throws(() => log.appendAsLeader(testBatch(), 1), namesRemedy);
-    await assert.rejects(log.flush(), namesRemedy);
+    await log.flush();
     await assert.rejects(fresh.flush(), namesRemedy);
     manager.checkpoints.writeHighWatermarks();
     env.time.advance(1);

@@ -108,7 +108,7 @@ describe('each checkpoint has its own interval', () => {
       return names.map((name) => entriesOf(bed, `/data/${name}-offset-checkpoint`)?.[0]);
     },
     [
-      ['recovery points', 'flushOffsetCheckpointIntervalMs', ['t 0 3', undefined, undefined]],
+      ['recovery points', 'flushOffsetCheckpointIntervalMs', ['t 0 2', undefined, undefined]],
       ['log start offsets', 'flushStartOffsetCheckpointIntervalMs', [undefined, 't 0 1', undefined]],
       ['high watermarks', 'highWatermarkCheckpointIntervalMs', [undefined, undefined, 't 0 2']],
     ],

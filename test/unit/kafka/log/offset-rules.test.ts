@@ -271,6 +271,8 @@ describe('the offsets of a log', () => {
     const afterSyncs: number[] = [];
     manager.flushMs.add = () => void afterSyncs.push(log.recoveryPoint);
     const flushed = log.flush();
+    // A flush starts after the appends of its turn.
+    await Promise.resolve();
     log.truncateTo(1);
     log.appendAsLeader(testBatch(), 1);
     await flushed;

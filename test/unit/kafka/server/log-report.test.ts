@@ -21,7 +21,6 @@ interface Startup {
   isUnreadable?: boolean;
   hasOfflineDir?: boolean;
   isNewDir?: boolean;
-  flushMessages?: number;
   found?: Partial<LoadFindings> | null;
   stored?: Partial<BrokerLogs> | null;
   replicas?: number[];
@@ -45,7 +44,6 @@ function startup({
   isUnreadable = false,
   hasOfflineDir = false,
   isNewDir = false,
-  flushMessages = 2,
   found,
   stored,
   replicas = [1, 2],
@@ -54,6 +52,7 @@ function startup({
   const findings = {
     logDir: '/a',
     brokerEpoch: 7,
+    hasStoppedCleanly: false,
     mayLackUnflushed: false,
     gone: new Set(),
     shortened: new Map(),
@@ -62,7 +61,7 @@ function startup({
   const logs = fake<LogManager>({
     loadFindings: () => (found === null ? [] : [findings]),
     offlineLogDirs: hasOfflineDir ? ['/b'] : [],
-    get: () => (hasLog ? { logDir: '/a', config: { flushMessages } } : undefined),
+    get: () => (hasLog ? { logDir: '/a' } : undefined),
     isUnreadable: () => isUnreadable,
     mayOpenLater: () => !hasOfflineDir,
     checkpoints: { writeBrokerEpoch: async () => (found === null ? 0 : 1) },
@@ -208,7 +207,6 @@ describe('at startup, a log', () => {
         ['unflushed'],
       ],
       ['is in doubt after a reboot', IN_DOUBT, ['rebooted']],
-      ['is complete after a reboot with flush.messages=1', { ...IN_DOUBT, flushMessages: 1 }, []],
       ['is not in doubt as the only replica', { ...IN_DOUBT, replicas: [1] }, []],
       ['can be missing as the only replica', { ...LOST, replicas: [1] }, ['missing']],
       ['stays in doubt after a restart', { stored: { inDoubt: lost } }, ['stillInDoubt']],

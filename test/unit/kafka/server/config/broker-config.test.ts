@@ -25,7 +25,7 @@ describe('broker configuration', () => {
     assert.deepEqual(config.logCleanupPolicy, ['compact', 'delete']);
     assert.equal(config.autoCreateTopicsEnable, true);
     assert.equal(config.logRetentionMs, null);
-    assert.equal(config.logFlushIntervalMessages, Number.MAX_SAFE_INTEGER);
+    assert.equal(config.logFlushIntervalMessages, 1);
     assert.equal(config.leaderImbalanceCheckIntervalSeconds, 300);
     assert.equal(config.nodeId, 4);
     assert.equal(config.zookeeperConnect, 'z:2181');

@@ -68,7 +68,7 @@ describe('topic configuration', () => {
     });
   }
 
-  test("Kafka's defaults are the log's", () => {
-    assert.deepEqual(logConfig(topic({})), DEFAULT_LOG_CONFIG);
+  test("Kafka's defaults are the log's, except that each record is flushed", () => {
+    assert.deepEqual(logConfig(topic({})), { ...DEFAULT_LOG_CONFIG, flushMessages: 1 });
   });
 });
