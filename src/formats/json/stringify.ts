@@ -2,6 +2,7 @@ import { types } from 'node:util';
 import { getOrPut } from '../../base/collections.ts';
 import { isObject } from '../../base/json.ts';
 import { stringifyWithBigints } from '../../base/json-integers.ts';
+import { checkJsonValue } from '../../base/whole-json.ts';
 import { entriesOf, fieldOf, inheritedGetters } from '../common/definitions.ts';
 import { closureOf, memberSchemas, type SchemaNode, variantsOf } from './schema-node.ts';
 
@@ -13,12 +14,11 @@ export const MAX_QUICK_DEPTH = 100;
  * are often computed or lead to related entities, and are read only if the object would otherwise be empty.
  */
 export function stringify(value: unknown, root: () => SchemaNode): string {
+  checkJsonValue(value);
   if (!needsCare(value, 0)) return JSON.stringify(value);
   const schemasOf = new Map<unknown, readonly SchemaNode[]>();
   const copies = new Map<object, object>();
   return stringifyWithBigints(value, (holder, key, member) => {
-    if (isCollection(member))
-      throw new Error(`${key || 'it'} is a Map or a Set: specify an object or an array`);
     const own = schemasOf.get(holder)?.flatMap((node) => memberSchemas(node, key, Array.isArray(holder)));
     const schemas = closureOf(own ?? [root()], variantsOf);
     const hasGetters = isObject(member) && !ArrayBuffer.isView(member) && inheritedGetters(member).length > 0;
@@ -27,8 +27,6 @@ export function stringify(value: unknown, root: () => SchemaNode): string {
     return result;
   });
 }
-
-const isCollection = (value: object): boolean => types.isMap(value) || types.isSet(value);
 
 function needsCare(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null) return typeof value === 'bigint';
@@ -43,7 +41,9 @@ function withGetters(object: Record<string, unknown>, schemas: readonly SchemaNo
     ...Object.keys(object),
     ...schemas.flatMap((node) => [...node.properties.keys(), ...node.required]),
   ]);
-  return Object.fromEntries(
+  const copy = Object.fromEntries(
     names.size === 0 ? entriesOf(object) : [...names].map((name) => [name, fieldOf(object, name)]),
   );
+  checkJsonValue(copy);
+  return copy;
 }

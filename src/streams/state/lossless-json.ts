@@ -2,7 +2,7 @@
 // JSON text, so every JSON parser still reads the bytes. docs/internals/streams.md has the format.
 import { isDate, isMap, isSet, isUint8Array } from 'node:util/types';
 import { parseJson } from '../../base/json.ts';
-import { parseWithBigints } from '../../base/json-integers.ts';
+import { parseRecordJson, toNumberOrBigint } from '../../base/json-integers.ts';
 import { jsonOptionsOf, type Serde } from '../../clients/kafka/common/serde.ts';
 import type { InternalSerde } from '../core/state-serdes.ts';
 
@@ -75,8 +75,8 @@ export function lossless<T>(serde: Serde<T>, onInstance?: (className: string) =>
   return {
     given: serde,
     serialize(value, context) {
-      const marked = isJson(value) ? undefined : withMarks(value, onInstance);
-      return marked === undefined ? serde.serialize(value, context) : Buffer.from(marked);
+      const text = isJson(value) ? JSON.stringify(value) : withMarks(value, onInstance);
+      return text === undefined ? serde.serialize(value, context) : Buffer.from(text);
     },
     deserialize: (bytes) => parse(bytes.toString()),
   };
@@ -86,9 +86,10 @@ export function lossless<T>(serde: Serde<T>, onInstance?: (className: string) =>
 export function losslessParser<T>(serde: Serde<T>): ((text: string) => T) | undefined {
   const options = jsonOptionsOf(serde);
   if (options === undefined) return undefined;
-  const { check = (json: unknown) => json as T, bigints = false } = options;
+  const { check = (json: unknown) => json as T, bigints = true } = options;
   return (text) => {
-    const json = bigints ? parseWithBigints(text) : parseJson(text);
+    // A stored bigint is marked text, so a long integer is a number, unless another serde has written it.
+    const json = bigints ? parseRecordJson(text, toNumberOrBigint) : parseJson(text);
     return text.endsWith('\r')
       ? restore(json, text.slice(text.lastIndexOf('\n') + 1), check, bigints)
       : check(json);

@@ -3,7 +3,7 @@ import type { SslOptions } from '../../../security/tls/ssl-options.ts';
 /** TLS and SASL options. They have the same shape as in kafkajs, so one object works for both. */
 export interface ClientSecurity {
   /**
-   * Enables TLS. With `true`, the broker's certificate must be signed by a CA that the system trusts.
+   * Enables TLS. With `true`, the broker's certificate must be signed by a CA that Node trusts.
    * (`ssl.*`)
    */
   ssl?: boolean | SslOptions;

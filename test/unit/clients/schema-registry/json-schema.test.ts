@@ -113,7 +113,7 @@ test('JSON Schema serialization reads the getters that the schema declares', () 
   };
   assert.equal(written(nested, { all: [new Refund()] }), '{"all":[{"cents":1999}]}');
   assert.equal(written({}, new Payment()), '{"cents":1999,"secret":"x"}');
-  assert.throws(() => written({}, { tags: new Set(['a']) }), /tags is a Map or a Set/);
+  assert.throws(() => written({}, { tags: new Set(['a']) }), /a Set in the property tags/);
 });
 
 test('the sample of a JSON Schema is valid', () => {
