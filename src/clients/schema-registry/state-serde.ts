@@ -1,4 +1,5 @@
 import { errorMessage } from '../../base/error-message.ts';
+import { isObject } from '../../base/json.ts';
 import { SchemaRegistryError } from '../../formats/common/registry-error.ts';
 import type {
   SerdeContext,
@@ -49,7 +50,8 @@ export class RegistryStateSerde<T> implements StateSerde<T>, StateSchemaControl 
     const schema = read?.schema ?? writers.get(topic) ?? writers.values().next().value;
     if (schema === undefined)
       throw invalid(`no schema is loaded to write a ${part} of ${topic}: give the serde a schema`);
-    if (part === 'key') return this.encodeKey(schema, value, topic);
+    if (part === 'key')
+      return this.encodeKey(schema, schema.type === 'PROTOBUF' ? withoutUnknownFields(value) : value, topic);
     try {
       return this.encode(schema, value, topic, read?.message);
     } catch (error) {
@@ -266,6 +268,15 @@ export class RegistryStateSerde<T> implements StateSerde<T>, StateSchemaControl 
       .catch((error: unknown) => this.loadErrors.set(id, `: ${errorMessage(error)}`))
       .then(() => void this.loading.delete(id));
   }
+}
+
+/** A stored key is found by its declared fields. Protobuf's unknown fields are in a symbol property, which this copy lacks. */
+function withoutUnknownFields<T>(key: T): T {
+  if (Array.isArray(key)) return key.map(withoutUnknownFields) as T;
+  if (!isObject(key) || Object.getPrototypeOf(key) !== Object.prototype) return key;
+  return Object.fromEntries(
+    Object.entries(key).map(([name, field]) => [name, withoutUnknownFields(field)]),
+  ) as T;
 }
 
 /** Writes a record with another version of its schema, by the format's rules of schema evolution. */

@@ -132,3 +132,6 @@ export function versionIn(response: unknown): SubjectVersion | undefined {
     ? { id, subject, version, ...stored }
     : undefined;
 }
+
+/** Whether a Protobuf schema is a `FileDescriptorProto` in base64. Every statement of a `.proto` file has a character that base64 lacks. */
+export const isProtoDescriptor = (schema: string): boolean => /^[\w+/]+={0,2}$/.test(schema.trim());

@@ -29,6 +29,8 @@ export class SchemaRegistryError extends Error {
   readonly status: number | undefined;
   /** The registry's `error_code`, such as 40401. */
   readonly errorCode: number | undefined;
+  /** @internal The wait that the response asked for. */
+  declare retryAfterMs?: number;
 
   constructor(code: SchemaRegistryErrorCode, message: string, status?: number, errorCode?: number) {
     super(message);

@@ -95,9 +95,9 @@ describe('converters with a schema registry', () => {
       retriable: true,
       message: /rule hide/,
     });
-    assert.equal((await converter.toConnect('t', bytes)).value, '');
-    const refusing = await open('AVRO', { 'refuse.read.rules': 'true' });
-    await assert.rejects(async () => refusing.toConnect('t', bytes), /rule hide/);
+    await assert.rejects(async () => converter.toConnect('t', bytes), /rule hide.*refuse.read.rules=false/);
+    const accepting = await open('AVRO', { 'refuse.read.rules': 'false' });
+    assert.equal((await accepting.toConnect('t', bytes)).value, '');
   });
 
   it('converts a refused record after the command that its error advises', async () => {

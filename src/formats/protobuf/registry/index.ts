@@ -1,4 +1,5 @@
 import { isError } from '../../../base/realm.ts';
+import { isProtoDescriptor } from '../../common/definitions.ts';
 import type { Source } from '../../common/format.ts';
 import type { SchemaFormat } from '../../common/schema-format.ts';
 import { builtInFile, DESCRIPTOR_PATH, DESCRIPTOR_SYMBOLS } from './built-in-files.ts';
@@ -33,9 +34,8 @@ function explained<T>(prefix: string, work: () => T): T {
   }
 }
 
-/** Every statement of a `.proto` file has a character that base64 lacks. */
 function load(text: string): Loaded {
-  if (!/^[\w+/]+={0,2}$/.test(text.trim())) return { file: parseText(text) };
+  if (!isProtoDescriptor(text)) return { file: parseText(text) };
   return fromDescriptor(
     explained('it is neither a .proto file nor a base64 FileDescriptorProto', () => decodeDescriptor(text)),
   );

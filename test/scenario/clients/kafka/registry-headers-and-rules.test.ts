@@ -120,12 +120,13 @@ it('an enabled rule refuses writes and reads according to its mode, however the 
       [{ domainRules: rule({ mode: 'WRITE' }) }, false, true],
       [{ domainRules: rule({ mode: 'READ' }) }, true, false],
       [{ domainRules: rule({ onFailure: 'ERROR,NONE' }) }, false, true],
+      [{ domainRules: rule({ kind: 'CONDITION' }) }, false, true],
       [{ domainRules: rule({ disabled: true }) }, true, true],
       [{ domainRules: rule(), enableAt: 'GATEWAY' }, true, true],
       [{ migrationRules: rule({ mode: 'UPGRADE' }) }, true, true],
     ] as const) {
       const client = () => serve({ schema: AVRO, ruleSet });
-      const strict = () => avroSerde(client(), { refuseReadRules: true });
+      const strict = () => avroSerde(client());
       for (const options of [{}, { schema: AVRO }, { schema: AVRO, autoRegister: false }])
         await check(canWrite, () => avroSerde(client(), options).serializeAsync({ id: 1 }, VALUE), bytes);
       await check(canWrite, () => client().encodeJson({ id: 7 }, '{"id":1}'), bytes);
@@ -133,9 +134,13 @@ it('an enabled rule refuses writes and reads according to its mode, however the 
       await check(canRead, () => strict().deserializeAsync(Buffer.of(2), withHeader(GUID_HEX)), {
         id: 1,
       });
-      await check(true, () => avroSerde(client()).deserializeAsync(bytes, VALUE), {
-        id: 1,
-      });
+      await check(
+        true,
+        () => avroSerde(client(), { refuseReadRules: false }).deserializeAsync(bytes, VALUE),
+        {
+          id: 1,
+        },
+      );
     }
   }));
 

@@ -10,6 +10,41 @@ const times = (count: number, text: (at: number) => string) =>
   Array.from({ length: count }, (_, at) => text(at + 1)).join(' ');
 const LOGICAL = { logicalTypes: true };
 
+describe('the unknown fields of a Protobuf record', () => {
+  const OLD =
+    'message A { string id = 1; repeated B b = 2; map<string, B> m = 3; } message B { int32 n = 1; }';
+  const old = proto(OLD);
+  const newer = proto(
+    OLD.replace('n = 1;', 'n = 1; string tag = 2;').replace('id = 1;', 'id = 1; string note = 9;'),
+  );
+  const order = { id: 'a', b: [{ n: 1, tag: 'x' }], m: { k: { n: 2, tag: 'y' } }, note: 'fragile' };
+  const bytes = newer.encode(order);
+
+  test('are written again, also from a copy and from nested messages', () => {
+    const { value } = old.decode<object>(bytes);
+    assert.deepEqual(old.encode(value), bytes);
+    for (const schema of [old, newer])
+      assert.deepEqual(newer.decode(schema.encode({ ...value, id: 'b' })).value, { ...order, id: 'b' });
+    assert.equal(JSON.stringify(value), '{"id":"a","b":[{"n":1}],"m":{"k":{"n":2}}}');
+  });
+
+  test('do not replace a value that the application has set, and stay out of other messages', () => {
+    const { value } = old.decode<object>(bytes);
+    assert.deepEqual(newer.decode(newer.encode({ ...value, note: '' })).value, { ...order, note: '' });
+    const other = proto('message C { string id = 1; }');
+    assert.deepEqual(other.encode({ ...value, b: undefined, m: undefined }), other.encode({ id: 'a' }));
+  });
+
+  test('are dropped by a reader schema', () => {
+    const { value } = newer.decode(bytes, { readerSchema: `syntax = "proto3"; ${OLD}` });
+    assert.deepEqual(value, { id: 'a', b: [{ n: 1 }], m: { k: { n: 2 } } });
+  });
+
+  test('count against the limit of values', () => {
+    assert.throws(() => old.decode(record(`00${'4800'.repeat(10_001)}`)), { code: 'INVALID_RECORD' });
+  });
+});
+
 describe('Protobuf serdes', () => {
   test('getters are read, also in nested messages and maps', () => {
     class Payment {

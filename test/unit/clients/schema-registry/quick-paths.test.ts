@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { inspect } from 'node:util';
+import protobuf from 'protobufjs';
 import { ByteReader } from '../../../../src/base/byte-reader.ts';
 import { ByteWriter } from '../../../../src/base/byte-writer.ts';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
@@ -315,10 +316,11 @@ describe('generated Protobuf code', () => {
         );
         if (bytes === undefined) return false;
         const changed = damaged(bytes, random);
+        const input = Object.assign(protobuf.Reader.create(changed), { discardUnknown: false });
         budget.renew();
         same(
           () => format.read(new ByteReader(Buffer.concat([Buffer.of(0), changed])), { logicalTypes }).value,
-          () => valueOfMessage(type, type.decode(changed), logicalTypes),
+          () => valueOfMessage(type, type.decode(input), logicalTypes),
         );
         return true;
       };
