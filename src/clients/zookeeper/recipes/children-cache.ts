@@ -21,7 +21,7 @@ export class ChildrenCache {
     return new ChildrenCache(await CachedNodes.open(client, path, 'children', options), path);
   }
 
-  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
+  /** Aborted when the cache stops updating. Unless it was closed, reads then throw LOST. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }

@@ -6,6 +6,9 @@ import { isNoted } from './change-note.ts';
 import { RecipeError } from './recipe-error.ts';
 
 const INTEGER = /^-?\d+$/;
+/** A change gives up after both limits, so that neither a short burst of other changes nor an outage ends it. */
+const MAX_CONFLICTS = 100;
+const MAX_CONFLICT_MS = 60_000;
 
 /**
  * A shared integer counter. Each change that resolves is applied exactly once: the same transaction records
@@ -31,8 +34,8 @@ export class Counter {
 
   /**
    * Adds `delta` and resolves to the new value. After SESSIONEXPIRED, the change may or may not have been
-   * applied. Rejects with FOREIGN_DATA if the node holds no integer, and BADARGUMENTS if the sum is not a
-   * safe integer.
+   * applied. Rejects with FOREIGN_DATA if the node holds no safe integer, BADARGUMENTS if the sum is not one, and
+   * BADVERSION if other clients' changes come first for a minute.
    */
   add(delta: number): Promise<number> {
     const change = this.lastChange.then(() => this.addOnce(delta));
@@ -44,7 +47,8 @@ export class Counter {
     const { client, path } = this;
     const id = Buffer.from(randomId(client));
     const backoff = new RetryBackoff(client);
-    for (;;) {
+    const deadlineMs = client.env.clock.monotonicMs() + MAX_CONFLICT_MS;
+    for (let conflicts = 0; ; ) {
       const { value, version } = await this.read();
       const sum = value + delta;
       if (!Number.isSafeInteger(sum)) {
@@ -63,6 +67,10 @@ export class Counter {
           if (await isNoted(client, this.notePath, id)) return sum;
           await backoff.wait(error);
         } else if (!isZooKeeperError(error, 'BADVERSION')) throw error;
+        else if (++conflicts >= MAX_CONFLICTS && client.env.clock.monotonicMs() >= deadlineMs) {
+          const text = `nothing was added, because other clients changed the counter first ${conflicts} times: add larger amounts less often`;
+          throw new ZooKeeperError('BADVERSION', path, { text });
+        }
       }
     }
   }
@@ -79,11 +87,12 @@ export class Counter {
       const { data, stat } = await withRetries(client, () => client.getData(path));
       const text = data?.toString() ?? '';
       if (text === '') return { value: 0, version: stat.version };
-      if (INTEGER.test(text)) return { value: Number(text), version: stat.version };
+      if (INTEGER.test(text) && Number.isSafeInteger(Number(text)))
+        return { value: Number(text), version: stat.version };
     } catch (error) {
       if (isZooKeeperError(error, 'NONODE')) return { value: 0, version: 0 };
       throw error;
     }
-    throw new RecipeError('FOREIGN_DATA', path, 'its data is not an integer');
+    throw new RecipeError('FOREIGN_DATA', path, 'its data is not an integer below 2^53');
   }
 }

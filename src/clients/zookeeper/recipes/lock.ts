@@ -5,7 +5,7 @@ import type { Ownership } from './ownership.ts';
 export const WRITE: Claim = { label: 'write', blockerOf: placeInFront };
 export const READ: Claim = {
   label: 'read',
-  blockerOf: (places, mine) => places.slice(0, mine).findLast(({ label }) => label === WRITE.label),
+  blockerOf: (places, mine) => places.slice(0, mine).findLast(({ label }) => label !== 'read'),
 };
 
 /**

@@ -16,7 +16,7 @@ export class NodeCache {
     return new NodeCache(await CachedNodes.open(client, path, 'node', options), path);
   }
 
-  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
+  /** Aborted when the cache stops updating. Unless it was closed, reads then throw LOST. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }

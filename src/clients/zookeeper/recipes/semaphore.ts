@@ -2,6 +2,10 @@ import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type Claim, type ContendOptions, contend } from './contender.ts';
 import type { Ownership } from './ownership.ts';
+import { RecipeError } from './recipe-error.ts';
+
+/** The children of Curator's and kazoo's semaphores, which are not in the order of a queue. */
+const FOREIGN_PERMITS = /^(?:leases|[0-9a-f]{32})$/;
 
 export function permitOf(permits: number): Claim {
   // Any holder can free a permit, so there is no single node to watch.
@@ -26,6 +30,12 @@ export class Semaphore {
 
   /** Waits for a permit, like {@link Lock.acquire}. */
   acquire(options: ContendOptions = {}): Promise<Ownership> {
-    return contend(this.client, { container: this.path, ...permitOf(this.permits) }, options);
+    const checkChildren = (names: readonly string[]): void => {
+      if (!names.some((name) => FOREIGN_PERMITS.test(name))) return;
+      const text =
+        'a semaphore of Curator or kazoo uses this path, and the two cannot share permits: use another path';
+      throw new RecipeError('FOREIGN_DATA', this.path, text);
+    };
+    return contend(this.client, { container: this.path, checkChildren, ...permitOf(this.permits) }, options);
   }
 }

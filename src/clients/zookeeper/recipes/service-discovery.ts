@@ -1,6 +1,7 @@
-import { parseJson } from '../../../base/json.ts';
+import { parseRecordJson, toNumberOrBigint } from '../../../base/json-integers.ts';
 import { isErrorOf } from '../../../base/realm.ts';
 import { warnOfUnknown } from '../../../base/unknown-options.ts';
+import { stringifyWhole } from '../../../base/whole-json.ts';
 import { childOf, ensureContainer } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import type { CachedNode } from './cached-nodes.ts';
@@ -39,7 +40,7 @@ export class ServiceDiscovery {
   ): Promise<Ownership> {
     warnOfUnknown(this.client.env.log, 'register', options, { countVisits: true });
     const group = new Membership(this.client, childOf(this.path, service));
-    const registration = await group.join(instance.id, Buffer.from(JSON.stringify(instance)));
+    const registration = await group.join(instance.id, Buffer.from(stringifyWhole(instance, true)));
     if (options.countVisits === true) await addVisitCount(this.client, registration);
     return registration;
   }
@@ -55,7 +56,10 @@ export class ServiceDiscovery {
 /** Parses an instance; returns undefined for other data. */
 function parseInstance(data: Buffer | null): ServiceInstance | undefined {
   try {
-    const { id, address, port, payload } = parseJson(String(data)) as Partial<ServiceInstance>;
+    const { id, address, port, payload } = parseRecordJson(
+      String(data),
+      toNumberOrBigint,
+    ) as Partial<ServiceInstance>;
     if (typeof id !== 'string' || typeof address !== 'string' || typeof port !== 'number') return undefined;
     return { id, address, port, ...(payload === undefined ? {} : { payload }) };
   } catch (error) {
@@ -85,7 +89,7 @@ export class ServiceProvider {
     });
   }
 
-  /** Aborted when the list of instances stops updating. */
+  /** Aborted when the list of instances stops updating. Unless the provider was closed, reads then throw LOST. */
   get lost(): AbortSignal {
     return this.cache.lost;
   }

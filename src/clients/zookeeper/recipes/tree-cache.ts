@@ -14,7 +14,7 @@ export class TreeCache {
     return new TreeCache(await CachedNodes.open(client, path, 'tree', options));
   }
 
-  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
+  /** Aborted when the cache stops updating. Unless it was closed, reads then throw LOST. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }

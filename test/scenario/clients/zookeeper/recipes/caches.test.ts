@@ -57,6 +57,32 @@ describe('caches', () => {
       assert.equal(tree.lost.aborted, true);
     }));
 
+  for (const ending of ['expired', 'closed'])
+    it(`throw instead of returning old data when the session has ${ending}`, () =>
+      story(1, async (cluster) => {
+        const { client } = await cluster.connect('client');
+        const services = new ServiceDiscovery(client, '/a');
+        await services.register('s', { id: 'i', address: 'h', port: 1, payload: 2n ** 60n + 1n });
+        const [node, children] = [await NodeCache.open(client, '/a'), await ChildrenCache.open(client, '/a')];
+        const [tree, closed] = [await TreeCache.open(client, '/a'), await NodeCache.open(client, '/a')];
+        const provider = await services.discover('s');
+        assert.equal(provider.pick()?.payload, 2n ** 60n + 1n);
+        await closed.close();
+        if (ending === 'closed') await client.close();
+        else cluster.sim.network.isolate('client');
+        await cluster.sim.advance(20_000);
+        cluster.sim.network.heal();
+        await cluster.sim.advance(5000);
+        for (const read of [
+          () => node.get(),
+          () => children.children(),
+          () => tree.all(),
+          () => provider.pick(),
+        ])
+          assert.throws(read, { code: 'LOST' });
+        assert.equal(closed.get()?.path, '/a');
+      }));
+
   it('learn after a reconnect what they had missed', () =>
     story(2, async (cluster) => {
       const [{ client, events }, other] = [await cluster.connect('client'), await cluster.connect('other')];

@@ -221,6 +221,24 @@ describe('counter', () => {
       });
       await client.setData(PATH, Buffer.from('many'));
       await assert.rejects(new Counter(client, PATH).get(), { code: 'FOREIGN_DATA', retriable: false });
+      await client.setData(PATH, '9007199254740993');
+      await assert.rejects(new Counter(client, PATH).get(), { code: 'FOREIGN_DATA' });
+    }));
+
+  it('gives up without a change if other changes come first for a minute', (t) =>
+    story(6, async (cluster) => {
+      const [{ client }, other] = [await cluster.connect('client'), await cluster.connect('other')];
+      const [slow, quick] = [new Counter(client, PATH), new Counter(other.client, PATH)];
+      let total = await slow.add(1);
+      const multi = client.multi.bind(client);
+      t.mock.method(client, 'multi', async (operations: Parameters<typeof multi>[0]) => {
+        total = await quick.add(1);
+        await cluster.sim.advance(200);
+        return multi(operations);
+      });
+      await assert.rejects(slow.add(1000), { code: 'BADVERSION', message: /nothing was added/ });
+      assert.ok(total > 250 && total < 310, String(total));
+      assert.equal(await quick.get(), total);
     }));
 });
 

@@ -238,3 +238,64 @@ describe('ownership', () => {
     });
   });
 });
+
+describe("other libraries' contenders", () => {
+  const [CURATOR, KAZOO] = ['_c_123e4567-e89b-42d3-a456-426614174000-', '0123456789abcdef'.repeat(2)];
+  const story = (tell: (client: ZooKeeperClient, cluster: Cluster) => Promise<void>) => {
+    const cluster = new Cluster(1);
+    return cluster.sim.run(async () => {
+      await cluster.startServer();
+      const { client } = await cluster.connect('client');
+      await client.create('/stock');
+      await tell(client, cluster);
+    });
+  };
+
+  for (const [name, isReader] of [
+    [`${KAZOO}__lock__`, false],
+    [`${KAZOO}__rlock__`, true],
+    [`${CURATOR}lock-`, false],
+    [`${CURATOR}latch-`, false],
+    [`${CURATOR}__WRIT__`, false],
+    [`${CURATOR}__READ__`, true],
+    [`_c_${KAZOO}-lock-`, false],
+  ] as const)
+    it(`${name} is waited for${isReader ? ', except by a reader' : ''}`, () =>
+      story(async (client, { sim }) => {
+        const [shared, election] = [
+          new ReadWriteLock(client, '/stock'),
+          new LeaderElection(client, '/stock'),
+        ];
+        for (const [acquire, waits] of [
+          [() => new Lock(client, '/stock').acquire(), true],
+          [() => shared.acquireWrite(), true],
+          [() => shared.acquireRead(), !isReader],
+          [() => election.lead(), true],
+        ] as const) {
+          const holder = await client.create(`/stock/${name}`, 'other', { mode: 'ephemeralSequential' });
+          const acquiring = acquire();
+          const outcome = noted(acquiring);
+          await sim.advance(100);
+          assert.equal(outcome.value === undefined, waits);
+          assert.equal(String((await election.leader())?.data), 'other');
+          await client.delete(holder);
+          await (await acquiring).release();
+        }
+      }));
+
+  it('do not include the znode of a lock below the path', () =>
+    story(async (client) => {
+      await using _inner = await new Lock(client, '/stock/item-0000000000').acquire();
+      assert.equal((await new Lock(client, '/stock').acquire()).lost.aborted, false);
+    }));
+
+  it('make a semaphore refuse the path', () =>
+    story(async (client) => {
+      for (const name of ['leases', KAZOO]) {
+        await client.create(`/stock/${name}`);
+        await assert.rejects(new Semaphore(client, '/stock', 2).acquire(), { code: 'FOREIGN_DATA' });
+        await client.delete(`/stock/${name}`);
+      }
+      assert.deepEqual(await client.getChildren('/stock'), []);
+    }));
+});
