@@ -1,7 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { Socket } from 'node:net';
 import type { Client, ClientConfig, Connection } from 'pg';
 import { lazyImport } from '../../base/lazy-import.ts';
+import { addressTimeoutMs } from './node-lookup.ts';
 
 export type { Client as PostgresClient, ClientConfig as PostgresClientConfig } from 'pg';
 export type { Pgoutput } from 'pg-logical-replication';
@@ -30,6 +32,18 @@ export const loadReplication = driver('pg pg-logical-replication', () => import(
 /** Loads the optional package `pg` and returns a client that is not yet connected. */
 export async function createPostgresClient(config: ClientConfig): Promise<Client> {
   return new (await loadPg()).Client(config);
+}
+
+/** For the driver's option `stream`. The driver passes `connect` only a port and a host, or the path of a Unix socket. */
+export function createPostgresSocket(): Socket {
+  const socket = new Socket();
+  const connect = socket.connect.bind(socket);
+  return Object.assign(socket, {
+    connect: (portOrPath: number | string, host?: string): Socket =>
+      host === undefined
+        ? connect(String(portOrPath))
+        : connect({ port: Number(portOrPath), host, autoSelectFamilyAttemptTimeout: addressTimeoutMs() }),
+  });
 }
 
 /** Reads certificates in PEM format, or one in DER format. Returns PEM. */

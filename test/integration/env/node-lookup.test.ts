@@ -7,6 +7,7 @@ import type { ConnectOptions } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { lookupOptions } from '../../../src/env/node/node-lookup.ts';
 import { NodeNet } from '../../../src/env/node/node-net.ts';
+import { createPostgresSocket } from '../../../src/env/node/postgres-driver.ts';
 import { unfakedTime } from '../../../src/env/node/unfaked-time.ts';
 import { VirtualTime } from '../../support/virtual-time.ts';
 
@@ -131,4 +132,15 @@ it('a failed connection blames DNS only for a timeout during the lookup', async 
     socket.emit('error', Object.assign(new Error(), { code }));
     await assert.rejects(connecting, { code, message });
   }
+});
+
+it('each address of a host gets a second, or half of a shorter timeout', (t) => {
+  const timeoutOf = (timeoutMs: number) =>
+    lookupOptions({ host: 'far.invalid', port: 1, timeoutMs }).autoSelectFamilyAttemptTimeout;
+  assert.deepEqual([30_000, 1200].map(timeoutOf), [1000, 600]);
+  const { mock } = t.mock.method(Socket.prototype, 'connect', () => undefined);
+  createPostgresSocket().connect(5432, 'far.invalid');
+  assert.deepEqual(mock.calls[0]?.arguments, [
+    { port: 5432, host: 'far.invalid', autoSelectFamilyAttemptTimeout: 1000 },
+  ]);
 });
