@@ -9,7 +9,7 @@ export interface TlsIdentity {
 export interface TlsSettings {
   readonly identity?: TlsIdentity | undefined;
   /**
-   * Trusted certificates (PEM), roots or not, as in a Java trust store. If absent, the system's CAs are used.
+   * Trusted certificates (PEM), roots or not, as in a Java trust store. If absent, Node's CAs are used.
    * If empty, nothing is trusted.
    */
   readonly trusted?: readonly string[] | undefined;

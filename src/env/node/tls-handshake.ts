@@ -287,7 +287,7 @@ function faultOfVerdict(
   if (trusted.length > 0 && STRICTER_THAN_JAVA.some((pattern) => pattern.test(reason))) {
     return faultOfUnverifiedChain(peer, [own, ...signers], trusted, Date.now());
   }
-  // The system's CAs cannot be listed. If OpenSSL built a path to one, it is the last certificate.
+  // Node's CAs cannot be listed. If OpenSSL built a path to one, it is the last certificate.
   const isAnchored = trusted.length === 0 && !/issuer|self.signed|first certificate/.test(reason);
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;
   return (

@@ -47,7 +47,7 @@ const SIMULATED_OPTIONS = ['ca', 'cert', 'key', 'passphrase', 'servername', 'rej
 
 /**
  * Simulated TLS without encryption. The two sides exchange and validate the handshake parameters. There are
- * no system CAs.
+ * no default CAs.
  *
  *     client: versions, ciphers -->
  *         <-- server: its choice and certificates, or an alert

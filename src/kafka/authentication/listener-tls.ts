@@ -38,7 +38,7 @@ export interface ListenerTls extends Certificates {
   readonly certificate: Buffer;
   /** Whether `ssl.truststore.*` configures a trust store. */
   readonly hasTrustStore: boolean;
-  /** Whether peers are verified against the system's CAs, because the JVM flags name no trust store either. */
+  /** Whether peers are verified against Node's CAs, because the JVM flags name no trust store either. */
   readonly trustsSystem: boolean;
   /** Digest of the contents of the store files. */
   readonly filesDigest: string;
@@ -108,7 +108,7 @@ export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): 
   }
   if (clientAuth === 'none' || !trustsSystem) return [];
   return [
-    `listener ${listenerName} accepts client certificates from every CA that this system trusts: set ssl.truststore.location`,
+    `listener ${listenerName} accepts client certificates from every CA that Node trusts: set ssl.truststore.location`,
   ];
 }
 

@@ -71,7 +71,7 @@ export async function kafkaTlsSettings(
   // CAs.
   const empty =
     side === 'server' && trust.trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
-  if (empty) throw settingError(get(empty), "is empty: set it, or remove it to trust the system's CAs");
+  if (empty) throw settingError(get(empty), "is empty: set it, or remove it to trust Node's CAs");
   return { identity, versions, ciphers, ...trust };
 }
 

@@ -89,7 +89,7 @@ export function readTrustStore(
   return withStoreErrors(() => {
     const { keys, trusted } = readStore(bytes, password);
     const all = [...trusted, ...(trustsOwn ? keys.map((key) => key.chain[0]) : [])];
-    // An empty list would mean the system's CAs.
+    // An empty list would mean Node's CAs.
     if (all.length > 0) return all.map(String);
     throw new StoreError('content', 'has no trusted certificate: add one with keytool -importcert');
   });

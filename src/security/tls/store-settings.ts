@@ -154,9 +154,7 @@ export async function withJvmTrustStore(
   const location = settings.trusted === undefined ? jvmTrustStore(systemProperty)?.location : undefined;
   if (location !== undefined && verifies === 'servers' && (await isMissing(disk, location))) {
     const { name, value } = location;
-    log.warn(
-      `${name} names ${value}, which does not exist, so the system's CAs are trusted: correct the path`,
-    );
+    log.warn(`${name} names ${value}, which does not exist, so Node's CAs are trusted: correct the path`);
     return settings;
   }
   const store = settings.trusted === undefined ? jvmTrustStore(systemProperty) : undefined;

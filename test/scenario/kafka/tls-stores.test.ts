@@ -90,12 +90,12 @@ describe("the JVM's trust store", () => {
     await using _ = await brokerOf(zk, {}, MISSING);
   });
 
-  story("falls back on the system's CAs if it is missing and only servers are verified", async (zk) => {
+  story("falls back on Node's CAs if it is missing and only servers are verified", async (zk) => {
     await loadZooKeeperSecurity(
       zk.clientHost.env,
       new Map([['zookeeper.client.secure', 'true'], ...MISSING]),
     );
-    assert.match(zk.logged, /missing.p12, which does not exist, so the system's CAs are trusted/);
+    assert.match(zk.logged, /missing.p12, which does not exist, so Node's CAs are trusted/);
   });
 
   story('verifies brokers for a Kafka client', async (zk) => {

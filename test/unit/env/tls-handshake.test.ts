@@ -11,7 +11,7 @@ import { derOf, Pki } from '../../support/security/pki.ts';
 
 const newPki = (subject?: string) => new Pki(new Simulation({ seed: 1 }).host('ca').env, subject);
 
-/** Why a certificate of `issuer` is rejected. Without `trusted`, the system's CAs apply. */
+/** Why a certificate of `issuer` is rejected. Without `trusted`, Node's CAs apply. */
 function rejection(ssl: object, issuer: Pki, trusted: readonly string[] = []): string {
   const chain = [issuer.server(), issuer.authority].map(derOf);
   const settings = { trusted: trusted.map((pem) => new X509Certificate(pem)) };

@@ -16,7 +16,7 @@ export interface ZooKeeperClientOptions {
   readOnly?: boolean;
   /** Credentials to add when the session starts. */
   auth?: readonly Auth[];
-  /** Enables TLS. `true` trusts the system's CAs. */
+  /** Enables TLS. `true` trusts Node's CAs. */
   ssl?: boolean | SslOptions;
   /** Authenticates every connection with SASL DIGEST-MD5 before any other request is sent. */
   sasl?: { username: string; password: string };

@@ -67,7 +67,7 @@ export class TlsStores {
     return this.loaded.context;
   }
 
-  /** Undefined if the system's CAs are used. */
+  /** Undefined if Node's CAs are used. */
   get trusted(): readonly string[] | undefined {
     return this.loaded.trusted;
   }

@@ -167,7 +167,7 @@ describe("Kafka's settings", () => {
     test(`ssl.${name}: ${message.source}`, () => assertRefused(kafka(values), `ssl.${name}`, message));
   }
 
-  test("without stores there is no identity, and the system's CAs are trusted", async () => {
+  test("without stores there is no identity, and Node's CAs are trusted", async () => {
     const none = { identity: undefined, trusted: undefined, ciphers: undefined };
     assert.deepEqual(await kafka({}), { versions: ['TLSv1.2', 'TLSv1.3'], ...none });
   });
