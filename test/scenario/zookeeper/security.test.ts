@@ -402,6 +402,34 @@ describe('the AdminServer', () => {
       assert.equal(await status('snapshot?streaming=false', auth), '401', auth);
   });
 
+  story('gives a snapshot only to a user who can read every znode and ACL', async (zk) => {
+    await zk.boot({
+      ...SASL,
+      'DigestAuthenticationProvider.superDigest': digestId('root:right'),
+      'admin.rateLimiterIntervalInMS': '0',
+    });
+    const statuses = async () => {
+      const found = [];
+      for (const login of ['guest:guest', 'shop:right', 'root:right']) {
+        const request = get('snapshot?streaming=false', `Authorization: digest ${login}\r\n`);
+        found.push((await said(zk.raw(ADMIN), request)).split(' ')[1]);
+      }
+      return found.join();
+    };
+    assert.equal(await statuses(), '200,200,200');
+    const [ann] = await zk.user('ann');
+    const shop = aclOf('digest', digestId('shop:right'));
+    const readable = aclOf('world', 'anyone').map((entry) => ({ ...entry, perms: 1 }));
+    for (const acl of [shop, [...shop, ...readable]]) {
+      await ann.call(OpCode.create, { path: '/shop', data: null, acl, flags: 0 });
+      assert.equal(await statuses(), '403,200,200');
+      await ann.call(OpCode.delete, { path: '/shop', version: -1 });
+    }
+    await ann.call(OpCode.create, { path: '/shop', data: null, acl: shop, flags: 0 });
+    await ann.call(OpCode.setACL, { path: '/', acl: aclOf('digest', digestId('guest:guest')), version: -1 });
+    assert.equal(await statuses(), '403,403,200');
+  });
+
   story('takes for x509 no chain beyond what its authorities allow', async (zk) => {
     await zk.boot({
       ...TLS,
