@@ -115,11 +115,16 @@ describe('a standalone server', () => {
       assert.match(String(zk.failures.get(1)), /version-2 was deleted while the server was running/);
     });
 
-  scenario('warns at startup if its dataLogDir is gone', async (zk) => {
+  scenario('does not start without its dataLogDir, until the directory is created', async (zk) => {
     await restart(zk);
     zk.kill(1);
     zk.host(1).restart().disk.removeDirectory('/logs');
+    for (let attempt = 0; attempt < 2; attempt++)
+      await assert.rejects(
+        zk.start(1),
+        /\/logs\/version-2 does not exist, .* mounted\. .* create that directory/,
+      );
+    zk.host(1).env.disk.makeDirectory('/logs/version-2');
     await zk.start(1);
-    assert.equal(countLogged(zk, '/logs/version-2 did not exist'), 1);
   });
 });
