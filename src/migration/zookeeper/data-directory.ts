@@ -6,7 +6,6 @@ import { PersistenceError } from '../../zookeeper/persistence/persistence-error.
 import { recover } from '../../zookeeper/persistence/recovery.ts';
 import type { SessionTimeouts } from '../../zookeeper/persistence/snapshot-writer.ts';
 import { STORE_DEFAULTS, Store } from '../../zookeeper/persistence/store.ts';
-import type { DropListener } from '../../zookeeper/persistence/txn-log-scan.ts';
 import { DataTree } from '../../zookeeper/tree/data-tree.ts';
 
 export interface DataDirectory {
@@ -23,11 +22,21 @@ export function isUnreadableDirectory(error: unknown): boolean {
   return error instanceof PersistenceError;
 }
 
-/** Changes no file. Throws PersistenceError unless the directory has all the data of its cluster. */
+function refuseGap(path: string, count: number): never {
+  throw new PersistenceError(
+    `${count} intact transaction(s) follow an unreadable part of ${path}. Unless the power failed during a write, ` +
+      'the log is damaged, and acknowledged writes are missing',
+  );
+}
+
+/**
+ * Changes no file. Throws PersistenceError unless the directory has all the data of its cluster. The appends of a
+ * running server can look like a gap in its log.
+ */
 export async function loadTree(
   env: Env,
   { dataDir, dataLogDir }: DataDirectory,
-  onDropped?: DropListener,
+  { mayBeRunning = false } = {},
 ): Promise<{ tree: DataTree; sessions: SessionTimeouts }> {
   const snapDirectory = `${dataDir}/version-2`;
   const logDirectory = `${dataLogDir ?? dataDir}/version-2`;
@@ -49,6 +58,7 @@ export async function loadTree(
   }
   const tree = new DataTree({ digest: false });
   const options = { snapDirectory, logDirectory, trustEmptySnapshot: false, maxBytes: MAX_STORED_BYTES };
+  const onDropped = mayBeRunning ? undefined : refuseGap;
   const { sessions } = await recover(env, { readOnly: true, onDropped, ...options }, tree);
   return { tree, sessions };
 }

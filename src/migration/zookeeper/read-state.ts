@@ -34,29 +34,14 @@ export async function readZooKeeper(
   source: ZooKeeperSource,
   progress?: Progress,
 ): Promise<ZooKeeperReading> {
-  const dropped: Finding[] = [];
   try {
-    const reading = await withZnodes(
-      env,
-      source,
-      (znodes) => readCluster(new ZnodeReader(znodes), source, progress),
-      (path, count) => dropped.push(droppedFinding(source, path, count)),
-    );
-    return { ...reading, findings: [...dropped, ...reading.findings] };
+    return await withZnodes(env, source, (znodes) => readCluster(new ZnodeReader(znodes), source, progress));
   } catch (error) {
     const remedy = remedyFor(error);
     if (remedy === undefined) throw error;
     const findings = [blocker(sourceName(source), `It cannot be read: ${errorMessage(error)}.`, remedy)];
     return { state: undefined, findings, isFenced: false };
   }
-}
-
-function droppedFinding(source: ZooKeeperSource, path: string, count: number): Finding {
-  return warning(
-    sourceName(source),
-    `${count} intact transaction(s) follow an unreadable part of ${path}, and are left out. A power failure during a write can cause that.`,
-    `If there was none, the log is damaged, and acknowledged writes are missing. ${DAMAGED_DATA_REMEDY}.`,
-  );
 }
 
 function remedyFor(error: unknown): string | undefined {

@@ -47,7 +47,7 @@ async function isListening({ net }: Env, { connectString }: EnsembleSource): Pro
 /** Undefined for a directory that cannot be loaded, which reading the metadata reports. */
 async function lastZxidIn(env: Env, directory: DataDirectory): Promise<number | undefined> {
   try {
-    return (await loadTree(env, directory)).tree.lastProcessedZxid;
+    return (await loadTree(env, directory, { mayBeRunning: true })).tree.lastProcessedZxid;
   } catch (error) {
     if (isUnreadableDirectory(error) || isDiskError(error)) return undefined;
     throw error;

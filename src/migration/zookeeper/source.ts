@@ -5,7 +5,6 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { isZooKeeperError } from '../../kafka/zk/port.ts';
 import { OpCode } from '../../wire/zookeeper/op-codes.ts';
-import type { DropListener } from '../../zookeeper/persistence/txn-log-scan.ts';
 import { appendTransactions, type DataDirectory, loadTree } from './data-directory.ts';
 
 interface DirectorySource extends DataDirectory {
@@ -61,9 +60,8 @@ export async function withZnodes<T>(
   env: Env,
   source: ZooKeeperSource,
   use: (znodes: Znodes) => Promise<T>,
-  onDropped?: DropListener,
 ): Promise<T> {
-  if (source.kind === 'directory') return use(await directoryZnodes(env, source, onDropped));
+  if (source.kind === 'directory') return use(await directoryZnodes(env, source));
   return withClient(env, source, (client) => use(ensembleZnodes(client)));
 }
 
@@ -91,8 +89,8 @@ export async function withClient<T>(
   }
 }
 
-async function directoryZnodes(env: Env, source: DirectorySource, onDropped?: DropListener): Promise<Znodes> {
-  const { tree } = await loadTree(env, source, onDropped);
+async function directoryZnodes(env: Env, source: DirectorySource): Promise<Znodes> {
+  const { tree } = await loadTree(env, source);
   const root = chrootPrefix(source.chroot);
   return {
     async get(path) {

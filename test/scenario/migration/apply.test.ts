@@ -9,11 +9,12 @@ import { readZooKeeper } from '../../../src/migration/zookeeper/read-state.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { OPEN_ACL } from '../../../src/zookeeper/tree/acl-cache.ts';
-import { makeUnreadable, overwriteDurably, SECTOR_BYTES } from '../../support/damage-block.ts';
+import { makeUnreadable } from '../../support/damage-block.ts';
 import { sweep } from '../../support/seeds.ts';
-import { createSlowly, StoredServer } from '../../support/zookeeper/stored-server.ts';
+import { createSlowly } from '../../support/zookeeper/stored-server.ts';
 
 import {
+  damageZooKeeperLog,
   filesOf,
   isRefused,
   LOG,
@@ -31,18 +32,6 @@ import {
 } from './stopped-cluster.ts';
 
 const MOVING = `{"topic_id":"AQAAAAAAAAAAAAAAAAAAAA","partitions":{"0":[1,2]},"adding_replicas":{"0":[2]}}`;
-
-/** Zeroes a sector in the log of the transactions that `append` writes. */
-async function damageZooKeeperLog(host: SimHost, append: (server: StoredServer) => Promise<void>) {
-  const server = new StoredServer(host.env, { dataDir: SOURCE.dataDir });
-  await server.recover();
-  await append(server);
-  const path = server.store.log.openPath ?? assert.fail();
-  await server.store.close();
-  const file = host.disk.tree.file(path) ?? assert.fail();
-  overwriteDurably(file, 2 * SECTOR_BYTES, Buffer.alloc(SECTOR_BYTES));
-  return file;
-}
 
 /** Runs a command, and returns the number of each disk call that follows a change of a file that is not temporary. */
 async function stepsOf(host: SimHost, mode: 'apply' | 'undo', request: Request): Promise<number[]> {
@@ -194,17 +183,11 @@ describe('to-kraft', () => {
       assert.match(JSON.stringify((await run(host, 'dry-run')).findings), /EIO.*log\..*Check the disk/);
     }));
 
-  it("warns about a gap in ZooKeeper's log that a power failure can have caused", () =>
+  it("refuses a gap in ZooKeeper's log, although a power failure can have caused it", () =>
     withCluster(async (host) => {
       await damageZooKeeperLog(host, (server) => server.create(40, 100));
-      for (const mode of ['dry-run', 'apply'] as const) {
-        const { outcome, findings } = await run(host, mode);
-        assert.notEqual(outcome, 'refused');
-        assert.match(
-          JSON.stringify(findings),
-          /\d+ intact transaction\(s\) follow an unreadable part of .*log\./,
-        );
-      }
+      for (const mode of ['dry-run', 'apply'] as const)
+        await isRefused(host, mode, /\d+ intact transaction\(s\) follow an unreadable part of .*log\./);
     }));
 
   it('plans again if the old cluster changed after an interruption', () =>

@@ -9,6 +9,7 @@ import { readZooKeeper } from '../../../src/migration/zookeeper/read-state.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 import {
+  damageZooKeeperLog,
   filesOf,
   isRefused,
   node,
@@ -189,6 +190,17 @@ describe('from-kraft', () => {
         await assertReplaced(client, before);
         await isRefused(host, 'undo', /stop ZooKeeper/, back);
       });
+    }));
+
+  it("refuses a gap in the log of the applications' znodes, until a server has accepted it", () =>
+    withCluster(async (host) => {
+      const start = { directory: '/', isSecured: false };
+      await succeeds(host, 'apply', { start });
+      await damageZooKeeperLog(host, (server) => server.create(40, 100));
+      const back = { ...runKraft(host), start };
+      await isRefused(host, 'apply', /would lack znodes of applications: \d+ intact transaction/, back);
+      await withZooKeeper(host, async () => undefined);
+      await succeeds(host, 'apply', back);
     }));
 
   it('warns that a standalone ZooKeeper lacks the replicas and the TLS of the controllers', () =>

@@ -9,6 +9,8 @@ import { readProperties } from '../../../src/migration/plan/node-files.ts';
 import type { MigrationRequest } from '../../../src/migration/plan/request.ts';
 import { writeZooKeeperDirectory } from '../../../src/migration/zookeeper/write-state.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { overwriteDurably, SECTOR_BYTES } from '../../support/damage-block.ts';
+import { StoredServer } from '../../support/zookeeper/stored-server.ts';
 import { ORDERS_ID, sampleState } from '../../unit/migration/kraft/sample.ts';
 
 export type Request = Partial<MigrationRequest>;
@@ -114,4 +116,16 @@ export function withCluster(
       return other;
     });
   });
+}
+
+/** Zeroes a sector in the log of the transactions that `append` writes. */
+export async function damageZooKeeperLog(host: SimHost, append: (server: StoredServer) => Promise<void>) {
+  const server = new StoredServer(host.env, { dataDir: SOURCE.dataDir });
+  await server.recover();
+  await append(server);
+  const path = server.store.log.openPath ?? assert.fail();
+  await server.store.close();
+  const file = host.disk.tree.file(path) ?? assert.fail();
+  overwriteDurably(file, 2 * SECTOR_BYTES, Buffer.alloc(SECTOR_BYTES));
+  return file;
 }
