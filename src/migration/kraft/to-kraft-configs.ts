@@ -196,6 +196,13 @@ function keepBehavior(
     properties.set(futureLimit, MAX_LONG);
     findings.push(note(subject, `${futureLimit} stays unlimited; the default of Apache Kafka 4 is one hour`));
   }
+  if (old.get('streamkeeper.allow.missing.logs')?.trim().toLowerCase() !== 'true')
+    findings.push(
+      note(
+        subject,
+        'the check for missing disks ends: on an empty, formatted log directory, partitions start empty',
+      ),
+    );
   const protocols = properties.get('group.coordinator.rebalance.protocols');
   if (protocols !== undefined) {
     const accepted = new Set(['classic', ...listOf(protocols).filter((protocol) => protocol !== 'unknown')]);

@@ -79,7 +79,7 @@ it('a broker whose logs are from another cluster starts with another log.dirs, a
     const meta = Buffer.from('version=0\nbroker.id=1\ncluster.id=another\n');
     replaceFile(cluster.host(1).restart().disk, '/kafka/meta.properties', meta);
     await assert.rejects(cluster.startBroker(1), /without the old topics by using another log.dirs/);
-    await cluster.startBroker(1, { 'log.dirs': '/other' });
+    await cluster.startBroker(1, { 'log.dirs': '/other', 'streamkeeper.allow.missing.logs': 'true' });
     await send(cluster, 1);
     assert.equal(recordsOf(cluster, 1), 5);
   }));
@@ -194,12 +194,12 @@ describe('the last in-sync replica, after it has lost its log', () => {
       for (const id of [1, 2, 3]) assert.equal(recordsOf(cluster, id), 2);
     }));
 
-  it('leads at once, with a warning, if it is the only replica', () =>
+  it('leads at once, with a warning, if it is the only replica and the operator has accepted the loss', () =>
     new ClusterSimulation(6).run(1, async (cluster) => {
       await cluster.createTopic('ledger', [[1]]);
       await cluster.stop(1);
       removeTree(cluster.host(1).disk, '/kafka');
-      await cluster.startBroker(1);
+      await cluster.startBroker(1, { 'streamkeeper.allow.missing.logs': 'true' });
       await inSync(cluster, 1);
       assert.ok(logged(cluster, /an in-sync replica may have lost records: its log is missing/));
     }));

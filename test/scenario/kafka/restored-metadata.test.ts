@@ -259,7 +259,9 @@ describe('brokers with current metadata', () => {
       assert.ok(!cluster.logged(/joins as the new broker/));
       await recreate({ 'broker.id': '-1' });
       assert.ok(cluster.logged(/new broker 1002.*stay on broker 1001.*broker.id.generation.enable=false/));
-      await recreate({ 'broker.id': '1001', 'broker.id.generation.enable': 'false' });
+      const asBefore = { 'broker.id': '1001', 'broker.id.generation.enable': 'false' };
+      await assert.rejects(recreate(asBefore), /streamkeeper.allow.missing.logs=true/);
+      await recreate({ ...asBefore, 'streamkeeper.allow.missing.logs': 'true' });
       await cluster.assertContinuesFrom(0);
     }));
 

@@ -42,6 +42,8 @@ const SETTINGS = {
   'log.cleaner.backoff.ms': '5000',
   'log.cleaner.dedupe.buffer.size': '2000000',
   'offsets.topic.num.partitions': '1',
+  // The table shows what follows once an operator has accepted the loss of a log directory.
+  'streamkeeper.allow.missing.logs': 'true',
   // A volume of 2 MB has no reserve by default.
   'streamkeeper.disk.reserve.bytes': '250000',
 };
