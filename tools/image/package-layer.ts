@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { BuildError, Layer } from './layer.ts';
 import { licenseFiles } from './license-files.ts';
+import { imageSample, SERVER_SAMPLES } from './samples.ts';
 import { PACKAGE_DIRECTORY } from './targets.ts';
 
 export interface Manifest {
@@ -74,6 +75,8 @@ export function copyPackage(layer: Layer, checkout: string, dependencies: readon
 /** Returns the native addons among the files. */
 export function fillPackageLayer(layer: Layer, checkout: string): string[] {
   copyPackage(new Layer(join(layer.root, PACKAGE_DIRECTORY)), checkout, dependencyFolders(checkout));
+  for (const name of SERVER_SAMPLES)
+    layer.write(`${PACKAGE_DIRECTORY}/config/${name}`, imageSample(checkout, name));
   return readdirSync(layer.root, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.node') && !path.includes('musl'))
     .map((path) => join(layer.root, path));

@@ -1,7 +1,8 @@
 import type { Env } from '../../env/env.ts';
 import { translateZooKeeper } from '../../image/zookeeper.ts';
-import { loadServerConfig } from '../../zookeeper/server/config/config-file.ts';
+import { expandHome } from '../common/home-paths.ts';
 import { isOptionalFlag, javaProperties } from '../common/java-flags.ts';
+import { loadZooCfg } from '../common/load-zoo-cfg.ts';
 import { serveZooKeeper } from '../process/zookeeper-foreground.ts';
 import { containerOf, report, useJaasFile, writePrivateFile, writeSettings } from './container.ts';
 import { explainPermissionsOnFailure } from './permissions.ts';
@@ -17,7 +18,11 @@ export function runZooKeeper(env: Env, file: string): Promise<number> {
     useJaasFile(`${file}.jaas`);
   }
   if (plan.myId !== undefined)
-    writePrivateFile(env, `${plan.settings.get('dataDir')}/myid`, Buffer.from(`${plan.myId}\n`));
+    writePrivateFile(
+      env,
+      `${expandHome(env.disk, plan.settings.get('dataDir') ?? '')}/myid`,
+      Buffer.from(`${plan.myId}\n`),
+    );
   // Confluent's image starts the server with Kafka's script, and the others with ZooKeeper's.
   const flags = new Map([
     ...javaProperties(env.disk, 'zkServer'),
@@ -26,8 +31,5 @@ export function runZooKeeper(env: Env, file: string): Promise<number> {
   const direct = ['SERVER_JVMFLAGS', 'JVMFLAGS', 'KAFKA_OPTS']
     .map((name) => process.env[name] ?? '')
     .join(' ');
-  return serveZooKeeper(
-    env,
-    loadServerConfig(env.disk, plan.mountedFile ?? file, flags, isOptionalFlag(direct)),
-  );
+  return serveZooKeeper(env, loadZooCfg(env.disk, plan.mountedFile ?? file, flags, isOptionalFlag(direct)));
 }

@@ -18,6 +18,7 @@ import { checkMetaProperties, MetaPropertiesError } from '../../kafka/log/meta-p
 import { parsePropertiesFile } from '../../storage/properties.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
 import { CliError } from '../common/failure.ts';
+import { expandLogDirs } from '../common/home-paths.ts';
 import { parseScramArgument } from './scram-argument.ts';
 
 /** The features of Kafka 4.3: their highest level, and what decides them here. */
@@ -35,7 +36,10 @@ function readSettings({ disk }: Env, values: ArgValues): GivenProperty[] {
   const path = values.required('config');
   if (disk.stat(path)?.kind !== 'file')
     throw new CliError(`${path}: no such file: specify a server.properties`);
-  return readServerProperties(disk.readFile(path), resolve(path));
+  return readServerProperties(disk.readFile(path), resolve(path)).map((setting) => ({
+    ...setting,
+    value: expandLogDirs(disk, setting.key, setting.value),
+  }));
 }
 
 /** `kafka-storage.sh format`. */

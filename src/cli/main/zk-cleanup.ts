@@ -1,9 +1,9 @@
 import { join, resolve } from 'node:path';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { loadServerConfig } from '../../zookeeper/server/config/config-file.ts';
 import { cleanUp } from '../../zookeeper/server/toolkit/cleanup.ts';
 import { shortDate } from '../../zookeeper/server/toolkit/txn-text.ts';
 import { CliError, runCommand } from '../common/failure.ts';
+import { loadZooCfg } from '../common/load-zoo-cfg.ts';
 import { defaultConfigDir } from '../common/zookeeper-config-dir.ts';
 import { parseJavaInt } from '../zk-shell/command.ts';
 
@@ -33,7 +33,7 @@ const env = createNodeEnv({ logLevel: 'error' });
 function configuredDirectories(configDir: string): string[] {
   const path = resolve(configDir, process.env['ZOOCFG'] ?? 'zoo.cfg');
   if (env.disk.stat(path)?.kind !== 'file') return [];
-  const { dataDir, dataLogDir } = loadServerConfig(env.disk, path).options;
+  const { dataDir, dataLogDir } = loadZooCfg(env.disk, path).options;
   return dataLogDir === undefined ? [dataDir] : [dataLogDir, dataDir];
 }
 

@@ -15,12 +15,14 @@ import { localBroker, quickGroupsBeside } from '../../embedded/settings.ts';
 import type { Env } from '../../env/env.ts';
 import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
 import { isKraftConfig, KRAFT_DEFAULTS, loadKraftNode } from '../../kafka/config/kraft-config.ts';
+import { isLoopbackByDefault, LOOPBACK_LISTENERS } from '../../kafka/config/loopback-default.ts';
 import { INNER_ZOOKEEPER } from '../../kafka/log/common/directory-names.ts';
 import type { Config } from '../../migration/model/cluster-state.ts';
 import type { Direction } from '../../migration/plan/journal.ts';
 import { readOwner, readProperties } from '../../migration/plan/node-files.ts';
 import type { LocalNode } from '../../migration/plan/request.ts';
 import type { EnsembleSource, ZooKeeperSource } from '../../migration/zookeeper/source.ts';
+import { expandLogDirs } from '../common/home-paths.ts';
 import { providedSettings } from '../common/provided-settings.ts';
 import { zooKeeperProperties } from '../common/zookeeper-access.ts';
 import { additionalBrokerSettings, multiBrokerSettings } from './broker-settings.ts';
@@ -57,7 +59,8 @@ export function nodesOf(env: Env, direction: Direction, flags: SourceFlags): Loc
       : (data === undefined ? (flags.config ?? []) : filesOfToKraft(env, data)).map((path) => {
           if (env.disk.stat(path)?.kind !== 'file')
             throw new UsageError(`${path}: no such file: check --config`);
-          return new Map([...readProperties(env.disk, path), ...Object.entries(override)]);
+          const given = [...readProperties(env.disk, path), ...Object.entries(override)];
+          return new Map(given.map(([key, value]) => [key, expandLogDirs(env.disk, key, value)]));
         });
   const inner = innerNodeOf(env, direction, flags, configs);
   if (inner !== undefined) return [inner];
@@ -116,6 +119,8 @@ function nodeOf({ disk }: Env, direction: Direction, given: Config): LocalNode {
       `neither the configuration nor ${first} has a node id: check log.dirs, or set broker.id`,
     );
   properties.set('log.dirs', joinLogDirs(logDirs)).delete('log.dir');
+  // Apache Kafka would listen on every interface.
+  if (isLoopbackByDefault(properties)) properties.set('listeners', LOOPBACK_LISTENERS);
   // The first log directory is Apache's default, so even a hand-written configuration finds the metadata.
   if (direction === 'to-kraft') return { id, properties, logDirs, metadataDir: first };
   const isBroker = properties.get('process.roles')?.includes('broker') !== false;

@@ -38,6 +38,7 @@ import { groupWarnings, servedAssignors } from './group-rules.ts';
 import { KAFKA_4_BROKER_DEFAULTS, KAFKA_VERSION_KEY } from './kafka4-rules.ts';
 import { checkKafka4Settings } from './kafka4-settings.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
+import { isLoopbackByDefault, LOOPBACK_LISTENERS } from './loopback-default.ts';
 import { listenersAdvice } from './removed-address-keys.ts';
 import { keepStricterTimestampLimit, topicDefaults } from './topic-config.ts';
 
@@ -243,6 +244,7 @@ function build(layers: ConfigLayers): BrokerConfig {
   const given = givenValues(layers);
   if (given.get('streamkeeper.api.versions')?.trim() === '4.3' && !given.has('streamkeeper.transactions.v2'))
     given.set('streamkeeper.transactions.v2', 'on');
+  if (isLoopbackByDefault(given)) given.set('listeners', LOOPBACK_LISTENERS);
   const checked = checkValues(allBrokerDefs, given);
   const values = configValues(allBrokerDefs, checked);
   const logDirectories = layers.logDirectories ?? logDirectoriesOf(values);

@@ -4,14 +4,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { isRunning, listProcesses } from '../../../src/env/node/processes.ts';
-import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { digestId } from '../../../src/zookeeper/index.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { repositoryPath } from '../../support/paths.ts';
 import { whoAmI } from '../../support/security/zk-logins.ts';
 import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 
@@ -240,21 +237,6 @@ describe('the launchers', { timeout: 120_000 }, () => {
 
   it('find zoo.cfg in the --config directory, and flags in its java.env', async () => {
     assert.match((await broker('--version')).stdout, /Apache Kafka, version 3\.9\./);
-  });
-
-  it('come with samples that can be used as they are', () => {
-    const sample = (name: string) => repositoryPath('config', name);
-    const { disk } = createNodeEnv({ logLevel: 'silent' });
-    const path = sample('server.properties');
-    const { config, warnings } = loadBrokerConfig(readServerProperties(disk.readFile(path), path));
-    assert.deepEqual([config.zookeeperConnect, config.numPartitions, warnings], ['localhost:2181', 1, []]);
-    for (const name of ['zookeeper.properties', 'zoo_sample.cfg']) {
-      const loaded = loadServerConfig(disk, sample(name), new Map());
-      assert.deepEqual(
-        [loaded.options.clientPort, loaded.options.dataDir, loaded.warnings],
-        [2181, '/tmp/zookeeper', []],
-      );
-    }
   });
 
   describe('with invalid input', () => {

@@ -23,7 +23,6 @@ const NOT_RUN = [
     ...Array<string>(4).fill(`${page}: the compat scenario "archive" runs it`),
     `${page}: the compat scenario "archive upgrade" runs it`,
   ]),
-  'docs/operations/running.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
   'docs/operations/running.md: needs root and systemd',
   'docs/operations/listeners.md: needs a ZooKeeper',
   'docs/operations/listeners.md: needs a broker with that listener',

@@ -1,3 +1,4 @@
+import { isLoopback } from '../../../base/address.ts';
 import { BadValue } from '../../../base/bad-value.ts';
 import { closestWord } from '../../../base/closest-word.ts';
 import { errorCodeText, errorMessage } from '../../../base/error-message.ts';
@@ -47,15 +48,16 @@ export type SystemProperties = ReadonlyMap<string, string>;
  * Reads a zoo.cfg. As in Apache, a key in the file overrides the equivalent system property. An ensemble
  * member reads its id from `myid` in the data directory. Throws a ZooKeeperConfigError that names the file,
  * the line and the remedy. If `isOptional` returns true for a property, an invalid value is ignored with a
- * warning.
+ * warning. `expand` gives the path that `dataDir` or `dataLogDir` stands for.
  */
 export function loadServerConfig(
   disk: Pick<Disk, 'readFile'>,
   path: string,
   properties: SystemProperties = new Map(),
   isOptional?: (name: string, value: string) => boolean,
+  expand?: (path: string) => string,
 ): ServerConfigFile {
-  return new ConfigReader(disk, path, properties).read(isOptional);
+  return new ConfigReader(disk, path, properties).read(isOptional, expand);
 }
 
 /** Like {@link loadServerConfig}, for settings that are not in a file. Errors refer to them as `name`. */
@@ -112,7 +114,10 @@ class ConfigReader {
     this.settings = settings;
   }
 
-  read(isOptional?: (name: string, value: string) => boolean): ServerConfigFile {
+  read(
+    isOptional?: (name: string, value: string) => boolean,
+    expand = (path: string) => path,
+  ): ServerConfigFile {
     const lines = this.settings === undefined ? this.readLines(this.path) : this.linesOf(this.settings);
     const dynamicPath = lines.findLast(({ key }) => key === 'dynamicConfigFile')?.value;
     const keys = new Set(lines.map(({ key }) => key));
@@ -129,6 +134,10 @@ class ConfigReader {
     for (const line of lines) this.readLine(line, keys);
     if (dynamicPath !== undefined) this.readDynamicFile(dynamicPath);
     this.refuseUnsupportedSecurity();
+    for (const field of ['dataDir', 'dataLogDir'] as const) {
+      const path = this.values.get(field);
+      if (typeof path === 'string') this.values.set(field, expand(path));
+    }
     const dataDir = this.values.get('dataDir');
     if (typeof dataDir !== 'string') {
       throw new ZooKeeperConfigError(
@@ -154,7 +163,8 @@ class ConfigReader {
       ensemble,
     } as ZooKeeperServerOptions;
     const { path, warnings } = this;
-    return { path, options, peers: [...this.quorumLines.peers.values()], warnings };
+    const peers = [...this.quorumLines.peers.values()];
+    return { path, options: withLoopbackDefault(options, peers), peers, warnings };
   }
 
   private linesOf(settings: Readonly<Record<string, string>>): Property[] {
@@ -513,6 +523,28 @@ class ConfigReader {
     }
     return { clientPort: client.port, clientPortAddress: isAnyHost ? undefined : client.host };
   }
+}
+
+/** Applies `streamkeeper.loopback.by.default`, unless an address shows that other machines take part. */
+function withLoopbackDefault(
+  options: ZooKeeperServerOptions,
+  peers: readonly PeerSpec[],
+): ZooKeeperServerOptions {
+  if (options.loopbackByDefault !== true) return options;
+  const loopback = '127.0.0.1';
+  const { clientPortAddress = loopback, secureClientPort } = options;
+  const hosts = peers.flatMap(({ addresses, client }) => [...addresses, ...(client ? [client] : [])]);
+  if (!isLoopback(clientPortAddress) || !hosts.every(({ host }) => isLoopback(host)))
+    return { ...options, loopbackByDefault: false };
+  return {
+    adminAddress: loopback,
+    metricsHost: loopback,
+    ...options,
+    clientPortAddress,
+    ...(secureClientPort !== undefined && {
+      secureClientPortAddress: options.secureClientPortAddress ?? loopback,
+    }),
+  };
 }
 
 /** `where` ends in the key. */

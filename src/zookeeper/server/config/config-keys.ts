@@ -107,6 +107,7 @@ export const SETTINGS: readonly Setting[] = [
   fileKey('dataLogDir', 'dataLogDir', text),
   fileKey('clientPort', 'clientPort', port),
   fileKey('clientPortAddress', 'clientPortAddress', text),
+  fileKey('streamkeeper.loopback.by.default', 'loopbackByDefault', trueOrFalse),
   fileKey('clientPortListenBacklog', 'clientPortListenBacklog', raisedTo(-1, integer)),
   fileKey('tickTime', 'tickTimeMs', integer(1, MAX_INT)),
   fileKey('minSessionTimeout', 'minSessionTimeoutMs', orDefault(integer)),

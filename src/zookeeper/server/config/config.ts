@@ -72,6 +72,8 @@ export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, Securit
   readonly clientPort: number;
   /** Undefined listens on every interface. */
   readonly clientPortAddress: string | undefined;
+  /** @internal Whether the configuration reader has put the ports that have no address on 127.0.0.1. */
+  readonly loopbackByDefault?: boolean | undefined;
   /** -1 uses the default backlog. */
   readonly clientPortListenBacklog: number;
   readonly tickTimeMs: number;

@@ -11,7 +11,9 @@ import { until } from '../../../../tools/until.ts';
 import { enter, TypedLine } from './command-prompt.ts';
 
 const README = new URL('../../../../README.md', import.meta.url);
-const LOG_DIRECTORY = 'C:/tmp/kafka-logs';
+// The samples keep their data in the home directory.
+process.env['USERPROFILE'] = 'C:\\tmp';
+const LOG_DIRECTORY = 'C:/tmp/streamkeeper-data/kafka-logs';
 const BROKER_SETTINGS = [
   'log.initial.task.delay.ms=100',
   'log.retention.check.interval.ms=300',
