@@ -2,6 +2,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { readEndTransactionMarker } from '../../wire/kafka/records/control.ts';
+import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { firstOffset, readBatch } from '../../wire/kafka/records/records.ts';
 import type { CoordinatorCodec, CoordinatorShard } from './shard.ts';
 
@@ -70,8 +71,8 @@ function* replayRecords<R>(
     producerId: batch.isTransactional ? batch.producerId : undefined,
   };
   let records = 1;
-  for (const { offset, key, value } of readBatch(batch)) {
-    const record = decode(key, value, offset, target);
+  for (const stored of readBatch(batch)) {
+    const record = decode(stored, target);
     if (record !== undefined) target.shard.replay(record, position);
     if (++records < RECORDS_PER_STEP) continue;
     yield cost.next(records);
@@ -81,9 +82,7 @@ function* replayRecords<R>(
 }
 
 function decode<R>(
-  key: Buffer | null,
-  value: Buffer | null,
-  offset: number,
+  { key, value, headers, offset }: LogRecord,
   { codec, log, partition }: ReplayTarget<R>,
 ): R | undefined {
   if (key === null) {
@@ -91,7 +90,7 @@ function decode<R>(
     return undefined;
   }
   try {
-    const record = codec.decode(key, value);
+    const record = codec.decode(key, value, headers);
     if (record === undefined) log.warn('skipping a record of an unknown type', { partition, offset });
     return record;
   } catch (error) {

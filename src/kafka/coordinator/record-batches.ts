@@ -36,7 +36,9 @@ export function encodeBatches<R>(
   let bytes = 0;
   for (const record of records) {
     codec.write(record, key, value);
-    const size = key.length + value.length + RECORD_OVERHEAD_BYTES;
+    const header = codec.headerOf?.(record);
+    const headerBytes = header === undefined ? 0 : header.key.length + header.value.length + 2;
+    const size = key.length + value.length + headerBytes + RECORD_OVERHEAD_BYTES;
     if (builder === undefined || bytes + size > maxBytes) {
       const initialBytes = Math.min(size * records.length + TYPICAL_FIELD_BYTES, maxBytes, MAX_INITIAL_BYTES);
       builder = new RecordBatchBuilder(batchOptions(compression, transaction), initialBytes);
@@ -44,7 +46,7 @@ export function encodeBatches<R>(
       bytes = BATCH_OVERHEAD;
     }
     bytes += size;
-    builder.appendFrom(timestampMs, key, value.length === 0 ? null : value);
+    builder.appendFrom(timestampMs, key, value.length === 0 ? null : value, header);
   }
   let taken = 0;
   return builders.map((each) => {

@@ -1,5 +1,6 @@
 import type { ByteWriter } from '../../base/byte-writer.ts';
 import type { TimeSlicer } from '../../base/time-slicer.ts';
+import type { RecordHeader } from '../../wire/kafka/records/record.ts';
 import type { TimerTable } from './timer-table.ts';
 
 /** The origin of a record that is being replayed. */
@@ -57,8 +58,10 @@ export interface CoordinatorResult<R> {
 export interface CoordinatorCodec<R> {
   /** Writes nothing to `valueWriter` for a tombstone. */
   write(record: R, keyWriter: ByteWriter, valueWriter: ByteWriter): void;
+  /** For data that Apache's value has no field for. Other readers of the topic ignore headers. */
+  headerOf?(record: R): { readonly key: string; readonly value: Buffer } | undefined;
   /** Returns undefined for an unknown record type. Throws MalformedError for a corrupt record. */
-  decode(key: Buffer, value: Buffer | null): R | undefined;
+  decode(key: Buffer, value: Buffer | null, headers?: readonly RecordHeader[]): R | undefined;
 }
 
 /**

@@ -56,6 +56,21 @@ describe('the offsets of a deleted topic are not served for its replacement', ()
       assert.equal(await committed(cluster, 1, 'old'), -1);
     }));
 
+  it('when every replica of the offsets is down at the deletion', () =>
+    new ClusterSimulation(1, { 'offsets.topic.num.partitions': '1' }).run(2, async (cluster) => {
+      await cluster.createTopic(OFFSETS, [[2]], { 'cleanup.policy': 'compact' });
+      await cluster.createTopic('t', [[1]]);
+      await commit(cluster, 2, 'old', 7);
+      await cluster.stop(2);
+      await recreate(cluster);
+      await cluster.startBroker(2);
+      assert.equal(await committed(cluster, 2, 'old'), -1);
+      await commit(cluster, 2, 'old', 3);
+      await cluster.stop(2);
+      await cluster.startBroker(2);
+      assert.equal(await committed(cluster, 2, 'old'), 3);
+    }));
+
   it('when the tombstones are rejected and the coordinator moves later', () =>
     withOffset(3, async (cluster) => {
       await cluster.stop(3);

@@ -1,5 +1,6 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
+import type { RecordHeader } from '../../../wire/kafka/records/record.ts';
 import {
   GroupMetadataKey,
   GroupMetadataValue,
@@ -26,6 +27,8 @@ const OFFSET_VALUE_VERSION = 3;
 const GROUP_VALUE_VERSION = 3;
 /** The version with an expiry timestamp, for clients that set their own retention. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1;
+/** Version 4 of the value has a field for the id, but monitoring tools for Kafka 3.9 need not know that version. */
+const TOPIC_ID_HEADER = 'topicId';
 
 function writeOffset(writer: ByteWriter, value: CommittedOffset): void {
   const expires = value.expireTimestampMs !== -1;
@@ -39,15 +42,17 @@ function writeOffset(writer: ByteWriter, value: CommittedOffset): void {
   });
 }
 
-function decodeOffset(buffer: Buffer): CommittedOffset {
+function decodeOffset(buffer: Buffer, headers: readonly RecordHeader[]): CommittedOffset {
   const { reader, version } = valueReader(buffer, OffsetCommitValue);
   const value = OffsetCommitValue.at(version).read(reader);
+  const topicId = headers.find(({ key }) => key === TOPIC_ID_HEADER)?.value?.toString('latin1');
   return {
     offset: value.offset,
     leaderEpoch: value.leaderEpoch,
     metadata: value.metadata,
     commitTimestampMs: value.commitTimestamp,
     expireTimestampMs: value.expireTimestamp,
+    ...(topicId !== undefined && { topicId }),
   };
 }
 
@@ -109,7 +114,14 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
     } else writeModernRecord(record, keyWriter, valueWriter);
   },
 
-  decode(key, value) {
+  headerOf(record) {
+    const topicId = record.type === 'offset' ? record.value?.topicId : undefined;
+    return topicId === undefined
+      ? undefined
+      : { key: TOPIC_ID_HEADER, value: Buffer.from(topicId, 'latin1') };
+  },
+
+  decode(key, value, headers = []) {
     const reader = new ByteReader(key);
     const recordType = reader.int16();
     switch (recordType) {
@@ -121,7 +133,7 @@ export const groupCodec: CoordinatorCodec<GroupRecord> = {
           group,
           topic,
           partition,
-          value: value === null ? null : decodeOffset(value),
+          value: value === null ? null : decodeOffset(value, headers),
         };
       }
       case GROUP_TYPE: {

@@ -1,6 +1,7 @@
 import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { InTransaction } from '../shard.ts';
 import type { Membership } from './classic/membership.ts';
@@ -174,6 +175,7 @@ export class Offsets {
         metadata: each.metadata ?? '',
         commitTimestampMs: each.commitTimestampMs === -1 ? nowMs : each.commitTimestampMs,
         expireTimestampMs: expiryOf(nowMs, request.retentionMs),
+        topicId: this.topicIdOf(each.topic),
       },
     };
   }
@@ -231,6 +233,15 @@ export class Offsets {
 
   private committed(group: ClassicGroup, topic: string, partition: number): StoredOffset | undefined {
     const offset = this.deps.store.offset(group.groupId, topic, partition);
-    return offset !== undefined && this.deps.removal.isForgotten(offset) ? undefined : offset;
+    if (offset === undefined || this.deps.removal.isForgotten(offset)) return undefined;
+    // The topic was recreated, and no coordinator saw its deletion.
+    const isObsolete =
+      offset.topicId !== undefined && offset.topicId !== (this.topicIdOf(topic) ?? offset.topicId);
+    return isObsolete ? undefined : offset;
+  }
+
+  private topicIdOf(topic: string): string | undefined {
+    const id = this.deps.image().topic(topic)?.id;
+    return id === ZERO_UUID ? undefined : id;
   }
 }

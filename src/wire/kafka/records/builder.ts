@@ -23,7 +23,13 @@ import {
 import { BodyWriter } from './body-writer.ts';
 import { compress } from './compression.ts';
 import { AT_ONCE_BYTES, compressInSteps, joinInSteps } from './compression-steps.ts';
-import { type RecordDraft, writeRecord, writeRecordContent, writeRecordFrom } from './record.ts';
+import {
+  type RecordDraft,
+  type RecordHeader,
+  writeRecord,
+  writeRecordContent,
+  writeRecordFrom,
+} from './record.ts';
 
 export interface BatchOptions {
   baseOffset?: number;
@@ -87,10 +93,10 @@ export class RecordBatchBuilder {
     writeRecordContent(this.body.next(), timestampDelta, offset - this.baseOffset, content);
   }
 
-  /** Appends a record without headers, and empties the writers of its key and value. */
-  appendFrom(timestamp: Int64, key: ByteWriter, value: ByteWriter | null): void {
+  /** Appends a record with at most one header, and empties the writers of its key and value. */
+  appendFrom(timestamp: Int64, key: ByteWriter, value: ByteWriter | null, header?: RecordHeader): void {
     const timestampDelta = this.add(timestamp, this.lastOffset + 1);
-    writeRecordFrom(this.body.next(), timestampDelta, this.lastOffset - this.baseOffset, key, value);
+    writeRecordFrom(this.body.next(), timestampDelta, this.lastOffset - this.baseOffset, key, value, header);
   }
 
   /** Returns the timestamp relative to the batch's. */

@@ -27,7 +27,12 @@ export interface RecordDraft {
   timestamp: Int64;
   key: Uint8Array | null;
   value: Uint8Array | null;
-  headers?: readonly { key: string; value: Uint8Array | null }[];
+  headers?: readonly HeaderDraft[];
+}
+
+interface HeaderDraft {
+  key: string;
+  value: Uint8Array | null;
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
@@ -105,11 +110,7 @@ export function writeRecord(
   writeNullable(writer, draft.key);
   writeNullable(writer, draft.value);
   writer.varint(headers.length);
-  for (const header of headers) {
-    writer.varint(Buffer.byteLength(header.key, 'utf8'));
-    writer.utf8(header.key);
-    writeNullable(writer, header.value);
-  }
+  for (const header of headers) writeHeader(writer, header);
 }
 
 /** Like {@link writeRecord}, with an already encoded key, value and headers. */
@@ -126,15 +127,17 @@ export function writeRecordContent(
   writer.bytes(content);
 }
 
-/** Like {@link writeRecord}, for a record without headers. Empties the writers of its key and value. */
+/** Like {@link writeRecord}, for a record with at most one header. Empties the writers of its key and value. */
 export function writeRecordFrom(
   writer: ByteWriter,
   timestampDelta: Int64,
   offsetDelta: number,
   key: ByteWriter,
   value: ByteWriter | null,
+  header?: RecordHeader,
 ): void {
-  const contentBytes = nullableSize(key) + nullableSize(value) + 1;
+  const contentBytes =
+    nullableSize(key) + nullableSize(value) + 1 + (header === undefined ? 0 : headerSize(header));
   writer.varint(1 + varlongSize(timestampDelta) + varlongSize(offsetDelta) + contentBytes);
   writer.int8(0);
   writer.varlong(timestampDelta);
@@ -143,7 +146,14 @@ export function writeRecordFrom(
   key.moveTo(writer);
   writer.varint(value?.length ?? -1);
   value?.moveTo(writer);
-  writer.varint(0);
+  writer.varint(header === undefined ? 0 : 1);
+  if (header !== undefined) writeHeader(writer, header);
+}
+
+function writeHeader(writer: ByteWriter, { key, value }: HeaderDraft): void {
+  writer.varint(Buffer.byteLength(key, 'utf8'));
+  writer.utf8(key);
+  writeNullable(writer, value);
 }
 
 function writeNullable(writer: ByteWriter, bytes: Uint8Array | null): void {
@@ -160,11 +170,13 @@ function bodySize(timestampDelta: Int64, offsetDelta: number, draft: RecordDraft
   const headers = draft.headers ?? NO_HEADERS;
   let size = 1 + varlongSize(timestampDelta) + varlongSize(offsetDelta);
   size += nullableSize(draft.key) + nullableSize(draft.value) + varlongSize(headers.length);
-  for (const header of headers) {
-    const keyBytes = Buffer.byteLength(header.key, 'utf8');
-    size += varlongSize(keyBytes) + keyBytes + nullableSize(header.value);
-  }
+  for (const header of headers) size += headerSize(header);
   return size;
+}
+
+function headerSize({ key, value }: HeaderDraft): number {
+  const keyBytes = Buffer.byteLength(key, 'utf8');
+  return varlongSize(keyBytes) + keyBytes + nullableSize(value);
 }
 
 function nullableSize(bytes: Uint8Array | ByteWriter | null): number {

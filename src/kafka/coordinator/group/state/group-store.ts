@@ -139,6 +139,7 @@ export class GroupStore {
       metadata: value.metadata,
       commitTimestampMs: value.commitTimestampMs,
       expireTimestampMs: value.expireTimestampMs,
+      topicId: value.topicId,
       recordOffset: position.baseOffset,
     };
     if (position.producerId === undefined) {

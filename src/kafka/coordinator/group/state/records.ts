@@ -13,6 +13,8 @@ export interface CommittedOffset {
    * retention applies.
    */
   readonly expireTimestampMs: Int64;
+  /** The topic's id at the commit. Unknown for a topic without one, and for commits that Apache has stored. */
+  readonly topicId?: string | undefined;
 }
 
 /** A group member as stored in the log. */
