@@ -23,7 +23,6 @@ const billing = (loop) => ({
     const main = async (self) => {
       const consumer = self.consumer({
         groupId: 'billing',
-        autoOffsetReset: 'earliest',
         enableAutoCommit: false,
         sessionTimeoutMs: 3000,
         heartbeatIntervalMs: 1000,

@@ -17,7 +17,6 @@ const counting = (listenerOf) => ({
       const cache = new Map();
       const consumer = self.consumer({
         groupId: 'counting',
-        autoOffsetReset: 'earliest',
         rebalanceListener: listenerOf(cache),
         sessionTimeoutMs: 2000,
         heartbeatIntervalMs: 700,

@@ -18,9 +18,7 @@ const pricing = (afterAbort) => ({
       await producer.initTransactions();
       const consumer = self.consumer({
         groupId: 'pricing',
-        autoOffsetReset: 'earliest',
         enableAutoCommit: false,
-        isolationLevel: 'read_committed',
         sessionTimeoutMs: 6000,
         heartbeatIntervalMs: 2000,
         fetchMaxWaitMs: 3000,

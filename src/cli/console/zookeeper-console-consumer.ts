@@ -135,6 +135,7 @@ function consumerOptions(
     autoCommit: settings.autoCommitEnable,
     autoCommitIntervalMs: settings.autoCommitIntervalMs,
     autoOffsetReset: ['smallest', 'earliest'].includes(settings.autoOffsetReset) ? 'smallest' : 'largest',
+    isolationLevel: 'read_uncommitted',
     fetchMessageMaxBytes: settings.fetchMessageMaxBytes,
     fetchMinBytes: settings.fetchMinBytes,
     fetchWaitMaxMs: settings.fetchWaitMaxMs,

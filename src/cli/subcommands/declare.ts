@@ -274,7 +274,7 @@ export function declareRecordCommands(program: Command): void {
     .option('-f, --format <format>', 'output format, such as "%t-%p@%o %k: %s %T %h\\n"')
     .option('-K, --key-delimiter <text>', 'print keys, followed by this delimiter')
     .option('-D, --delimiter <text>', 'delimiter after each record (default: newline)')
-    .option('--isolation <level>', 'read_uncommitted or read_committed')
+    .option('--isolation <level>', 'read_committed (default) or read_uncommitted')
     .option('--decode', 'print Avro, Protobuf and JSON Schema data as JSON')
     .option(
       '--key-format <format>',

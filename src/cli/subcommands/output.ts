@@ -78,11 +78,6 @@ export class Output {
     return !this.json && this.err.isTerminal;
   }
 
-  /** Whether warnings go to a terminal, where a person reads them. */
-  get warnsOnTerminal(): boolean {
-    return this.err.isTerminal;
-  }
-
   /** Prints `value` with `--json`, and otherwise calls `print`. */
   result(value: unknown, print: () => void): void {
     if (this.json) this.out.write(`${jsonText(value)}\n`);

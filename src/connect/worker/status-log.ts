@@ -149,7 +149,7 @@ export class StatusLog {
     const { topic } = this;
     await this.read();
     await this.producer.sendMany(
-      this.topicsOf(connector).map((name) => ({ topic, key: topicKey(name, connector) })),
+      this.topicsOf(connector).map((name) => ({ topic, key: topicKey(name, connector), value: null })),
     );
   }
 

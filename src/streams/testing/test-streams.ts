@@ -14,7 +14,9 @@ import { buffersOf } from '../task/sink.ts';
 import { Driver, type TestStreamsOptions } from './driver.ts';
 
 /** The default timestamp is the test's wall clock. */
-export type TestRecord<K, V> = Pick<ProducerRecord<K, V>, 'key' | 'value' | 'timestamp' | 'headers'>;
+export type TestRecord<K, V> = Pick<ProducerRecord<K, V>, 'key' | 'timestamp' | 'headers'> & {
+  readonly value?: V | null | undefined;
+};
 
 /** A topology that runs without a broker. See docs/streams/testing.md. */
 export interface TestStreams<T> extends Disposable {
@@ -74,7 +76,9 @@ export function testStreams<T>(topology: Topology<T>, options: TestStreamsOption
             'send takes each record as an argument of the form { key, value }',
           );
         for (const record of records) {
-          const content = buffersOf(await laterContentOf({ topic: topic.name, ...record }, topic));
+          const content = buffersOf(
+            await laterContentOf({ topic: topic.name, ...record, value: record.value ?? null }, topic),
+          );
           keep(await driver.pipe({ topic: topic.name, timestamp: record.timestamp, ...content }));
         }
       }),

@@ -102,7 +102,8 @@ async function writeOurs(bootstrap: string, registry: SchemaRegistry): Promise<v
       headers,
     });
   }
-  for (const topic of TYPES) await write(bootstrap, SERDES[topic](registry), { topic, key: 'tombstone' });
+  for (const topic of TYPES)
+    await write(bootstrap, SERDES[topic](registry), { topic, key: 'tombstone', value: null });
 }
 
 async function readEcho(bootstrapServers: string, registry: SchemaRegistry, type: SchemaType): Promise<void> {

@@ -67,7 +67,7 @@ describe('commands about share groups and groups of the consumer protocol', { ti
     assert.deepEqual(await tool('kafka-configs', '--describe --entity-type groups'), [
       'Dynamic configs for group workers are:',
       'share.auto.offset.reset=earliest sensitive=false synonyms=' +
-        '{DYNAMIC_GROUP_CONFIG:share.auto.offset.reset=earliest, DEFAULT_CONFIG:share.auto.offset.reset=latest}',
+        '{DYNAMIC_GROUP_CONFIG:share.auto.offset.reset=earliest, DEFAULT_CONFIG:share.auto.offset.reset=earliest}',
     ]);
     {
       await using worker = createShareConsumer({

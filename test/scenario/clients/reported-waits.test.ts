@@ -163,7 +163,7 @@ describe('a client library', () => {
     await cluster.sim.advance(1000);
     await cluster.stop(2);
     const [reader, lister] = [new Client(cluster), new Client(cluster)];
-    await using consumer = new Consumer(reader.env, { bootstrapServers });
+    await using consumer = new Consumer(reader.env, { bootstrapServers, autoOffsetReset: 'latest' });
     await using other = new Consumer(lister.env, { bootstrapServers });
     const partitions = [{ topic: 'orders', partition: 0 }];
     consumer.assign(partitions);

@@ -327,7 +327,7 @@ it('a redrive that is stopped, or whose console closes, sends each record once a
     async ({ cluster, admin, producer, call }) => {
       const [topic, count] = ['dead', 10_000];
       await admin.createTopics([{ name: topic, assignments: [[1]] }]);
-      await producer.sendMany(Array.from({ length: count }, () => ({ topic, key: 'k' })));
+      await producer.sendMany(Array.from({ length: count }, () => ({ topic, key: 'k', value: null })));
       const order = { topic, fallback: 'orders', until: [[0, count]] as [number, number][] };
       const read = async (uncommitted: boolean) => {
         const filter = { header: 'absent' };

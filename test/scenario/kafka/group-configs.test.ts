@@ -45,7 +45,7 @@ async function described(cluster: ClusterSimulation, id: number, resourceName: s
 test('the configuration of groups of any name reaches every broker, also one that starts later', () =>
   new ClusterSimulation(1).run(2, async (cluster) => {
     const names = ['.', '..', '<default>', 'a/clients/b', 'plus+ %2E \u{1F4EC}'];
-    for (const name of names) assert.equal(await alter(cluster, name, 'earliest'), ErrorCode.NONE, name);
+    for (const name of names) assert.equal(await alter(cluster, name, 'latest'), ErrorCode.NONE, name);
     assert.deepEqual(await configured(cluster, 1), names);
     await cluster.until(
       'broker 2 knows them',
@@ -53,8 +53,8 @@ test('the configuration of groups of any name reaches every broker, also one tha
     );
     await cluster.startBroker(3);
     assert.deepEqual(await configured(cluster, 3), names);
-    assert.deepEqual(await described(cluster, 3, '..'), [ErrorCode.NONE, 'earliest']);
-    assert.deepEqual(await described(cluster, 3, 'another'), [ErrorCode.NONE, 'latest']);
+    assert.deepEqual(await described(cluster, 3, '..'), [ErrorCode.NONE, 'latest']);
+    assert.deepEqual(await described(cluster, 3, 'another'), [ErrorCode.NONE, 'earliest']);
 
     for (const name of names.slice(1)) assert.equal(await alter(cluster, name, null), ErrorCode.NONE);
     const resources = [{ resourceType: GROUP, resourceName: '.', configs: [] }];
@@ -63,14 +63,14 @@ test('the configuration of groups of any name reaches every broker, also one tha
       'broker 3 has forgotten them',
       async () => (await configured(cluster, 3)).length === 0,
     );
-    assert.equal(await alter(cluster, '', 'earliest'), ErrorCode.INVALID_REQUEST);
+    assert.equal(await alter(cluster, '', 'latest'), ErrorCode.INVALID_REQUEST);
     assert.equal(await alter(cluster, 'g', 'sometime'), ErrorCode.INVALID_CONFIG);
   }));
 
 test('resources are listed by type', () =>
   new ClusterSimulation(1).run(1, async (cluster) => {
     await cluster.createTopic('orders', [[1]]);
-    await alter(cluster, 'workers', 'earliest');
+    await alter(cluster, 'workers', 'latest');
     const listed = async (version: number, resourceTypes: number[]) => {
       const answer = await cluster.ask(1, ListConfigResources, version, { resourceTypes });
       return [
@@ -86,7 +86,7 @@ test('resources are listed by type', () =>
 
 test('with the classic protocol alone groups are no resources, as in 3.9', () =>
   new ClusterSimulation(1, { 'group.coordinator.rebalance.protocols': 'classic' }).run(1, async (cluster) => {
-    assert.equal(await alter(cluster, 'g', 'earliest'), ErrorCode.INVALID_REQUEST);
+    assert.equal(await alter(cluster, 'g', 'latest'), ErrorCode.INVALID_REQUEST);
     assert.deepEqual(await described(cluster, 1, 'g'), [ErrorCode.INVALID_REQUEST]);
     const { apiKeys } = await cluster.ask(1, ApiVersions, 0, {});
     assert.ok(!apiKeys.some(({ apiKey }) => apiKey === ApiKey.ListConfigResources));
@@ -96,9 +96,9 @@ test('notifications of changes are removed after a quarter of an hour', () =>
   new ClusterSimulation(1, { 'zookeeper.session.timeout.ms': '10000' }).run(
     1,
     async (cluster) => {
-      await alter(cluster, 'old', 'earliest');
+      await alter(cluster, 'old', 'latest');
       await cluster.sim.advance(17 * 60_000);
-      await alter(cluster, 'new', 'earliest');
+      await alter(cluster, 'new', 'latest');
       await cluster.sim.advance(1000);
       const client = await ZooKeeperClient.connect(cluster.sim.host('client').env, {
         connectString: 'zk:2181',

@@ -4,7 +4,8 @@ import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/m
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../../wire/kafka/messages/31-delete-acls.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
+import { BrokerError, invalidArgument, type KafkaError, throwIfError } from '../common/kafka-error.ts';
+import { checkNames } from '../common/option-words.ts';
 import { type AdminCall, failureOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 import { type AclOperation, operationCode, operationOf } from './operations.ts';
@@ -40,6 +41,15 @@ export interface AclBindingFilter {
   readonly permissionType?: AclPermissionType;
 }
 
+const FILTER_FIELDS = [
+  'resourceType',
+  'resourceName',
+  'patternType',
+  'principal',
+  'host',
+  'operation',
+  'permissionType',
+] satisfies (keyof AclBindingFilter)[];
 const ACL_PATTERN_VERSION = 1;
 
 function wireFilter(filter: AclBindingFilter, version: number) {
@@ -115,6 +125,7 @@ export function deleteAcls(
   call: AdminCall,
   filters: readonly AclBindingFilter[],
 ): ItemResults<number, readonly AclBinding[]> {
+  for (const filter of filters) checkFilter(filter);
   return call.toAny(new Map(filters.entries()), async (target, open) => {
     const { filterResults } = await call.request(
       target,
@@ -129,6 +140,14 @@ export function deleteAcls(
       return new BrokerError(failed.errorCode, `ACL of ${failed.resourceName}`, failed.errorMessage);
     });
   });
+}
+
+/** A mistyped or undefined field would match every ACL. */
+function checkFilter(filter: AclBindingFilter): void {
+  checkNames('an ACL filter', filter, FILTER_FIELDS);
+  const [name] = Object.entries(filter).find(([, value]) => value === undefined) ?? [];
+  if (name !== undefined)
+    throw invalidArgument(`${name} of an ACL filter is undefined: specify it, or omit it to match any`);
 }
 
 /** Pairs items with results that a response lists in request order. */

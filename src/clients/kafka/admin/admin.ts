@@ -4,6 +4,7 @@ import { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import type { CallOptions } from '../common/call-options.ts';
+import { checkBooleans, checkNames } from '../common/option-words.ts';
 import * as acls from './acls.ts';
 import { AdminCall } from './admin-call.ts';
 import * as description from './cluster-description.ts';
@@ -64,7 +65,11 @@ export class Admin implements AsyncDisposable {
     newTopics: readonly topics.NewTopic[],
     options: topics.CreateTopicsOptions = {},
   ): ItemResults<string, topics.CreatedTopic> {
-    return topics.createTopics(this.call(options), newTopics, options);
+    return topics.createTopics(
+      this.change(options, 'retryOnQuotaViolation', 'validateOnly'),
+      newTopics,
+      options,
+    );
   }
 
   /** Deletes topics, by name or by id. */
@@ -72,7 +77,7 @@ export class Admin implements AsyncDisposable {
     selection: topics.TopicSelection,
     options: topics.MutationOptions = {},
   ): ItemResults<string, undefined> {
-    return topics.deleteTopics(this.call(options), selection, options);
+    return topics.deleteTopics(this.change(options, 'retryOnQuotaViolation'), selection, options);
   }
 
   /** Lists the cluster's topics, keyed by name. */
@@ -93,7 +98,11 @@ export class Admin implements AsyncDisposable {
     newPartitions: readonly topics.NewPartitions[],
     options: topics.CreatePartitionsOptions = {},
   ): ItemResults<string, undefined> {
-    return topics.createPartitions(this.call(options), newPartitions, options);
+    return topics.createPartitions(
+      this.change(options, 'retryOnQuotaViolation', 'validateOnly'),
+      newPartitions,
+      options,
+    );
   }
 
   /** Deletes the records of partitions before an offset. */
@@ -101,7 +110,7 @@ export class Admin implements AsyncDisposable {
     records: readonly topics.RecordsToDelete[],
     options: CallOptions = {},
   ): ItemResults<string, topics.DeletedRecords> {
-    return topics.deleteRecords(this.call(options), records);
+    return topics.deleteRecords(this.change(options), records);
   }
 
   /** Describes the brokers, the controller and the caller's authorized operations on the cluster. */
@@ -122,7 +131,7 @@ export class Admin implements AsyncDisposable {
     resources: readonly configs.ConfigChanges[],
     options: configs.AlterConfigsOptions = {},
   ): ItemResults<string, undefined> {
-    return configs.incrementalAlterConfigs(this.call(options), resources, options);
+    return configs.incrementalAlterConfigs(this.change(options, 'validateOnly'), resources, options);
   }
 
   /** Replaces all dynamic configuration of a resource. Brokers before 2.3 support only this method. */
@@ -130,7 +139,7 @@ export class Admin implements AsyncDisposable {
     resources: readonly configs.ConfigReplacement[],
     options: configs.AlterConfigsOptions = {},
   ): ItemResults<string, undefined> {
-    return configs.alterConfigs(this.call(options), resources, options);
+    return configs.alterConfigs(this.change(options, 'validateOnly'), resources, options);
   }
 
   /** Lists the resources that have configurations. Brokers before 4.1 list only client metrics. */
@@ -189,7 +198,7 @@ export class Admin implements AsyncDisposable {
 
   /** Deletes groups that have no members, of any type, with their offsets. */
   deleteGroups(groupIds: readonly string[], options: CallOptions = {}): ItemResults<string, undefined> {
-    return groups.deleteGroups(this.call(options), groupIds);
+    return groups.deleteGroups(this.change(options), groupIds);
   }
 
   /**
@@ -199,7 +208,7 @@ export class Admin implements AsyncDisposable {
     groupId: string,
     options: groups.RemoveMembersOptions = {},
   ): ItemResults<string, undefined> {
-    return groups.removeMembers(this.call(options), groupId, options);
+    return groups.removeMembers(this.change(options, 'members', 'reason'), groupId, options);
   }
 
   /** Lists the committed offsets of groups. Partitions without an offset are omitted. */
@@ -216,7 +225,7 @@ export class Admin implements AsyncDisposable {
     committed: readonly offsets.CommittedOffset[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return offsets.alterGroupOffsets(this.call(options), groupId, committed);
+    return offsets.alterGroupOffsets(this.change(options), groupId, committed);
   }
 
   /** Deletes a group's offsets. The group must have no members that read the topics. */
@@ -225,7 +234,7 @@ export class Admin implements AsyncDisposable {
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return offsets.deleteGroupOffsets(this.call(options), groupId, partitions);
+    return offsets.deleteGroupOffsets(this.change(options), groupId, partitions);
   }
 
   /** Lists the start offsets of share groups. */
@@ -242,7 +251,7 @@ export class Admin implements AsyncDisposable {
     starts: readonly shareOffsets.ShareGroupOffsetToSet[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return shareOffsets.alterShareGroupOffsets(this.call(options), groupId, starts);
+    return shareOffsets.alterShareGroupOffsets(this.change(options), groupId, starts);
   }
 
   /** Deletes the offsets of topics from a share group that has no members. */
@@ -251,7 +260,7 @@ export class Admin implements AsyncDisposable {
     topicNames: readonly string[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return shareOffsets.deleteShareGroupOffsets(this.call(options), groupId, topicNames);
+    return shareOffsets.deleteShareGroupOffsets(this.change(options), groupId, topicNames);
   }
 
   /** Triggers a preferred or unclean leader election. */
@@ -259,7 +268,7 @@ export class Admin implements AsyncDisposable {
     type: reassignments.ElectionType,
     options: reassignments.ElectLeadersOptions = {},
   ): ItemResults<string, undefined> {
-    return reassignments.electLeaders(this.call(options), type, options);
+    return reassignments.electLeaders(this.change(options, 'partitions'), type, options);
   }
 
   /** Starts or cancels partition reassignments. */
@@ -267,7 +276,11 @@ export class Admin implements AsyncDisposable {
     moves: readonly reassignments.Reassignment[],
     options: reassignments.AlterReassignmentsOptions = {},
   ): ItemResults<string, undefined> {
-    return reassignments.alterReassignments(this.call(options), moves, options);
+    return reassignments.alterReassignments(
+      this.change(options, 'allowReplicationFactorChange'),
+      moves,
+      options,
+    );
   }
 
   /** Lists the reassignments in progress, by {@link partitionKey}. */
@@ -306,7 +319,7 @@ export class Admin implements AsyncDisposable {
     moves: readonly logDirs.ReplicaMove[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return logDirs.alterReplicaLogDirs(this.call(options), moves);
+    return logDirs.alterReplicaLogDirs(this.change(options), moves);
   }
 
   /** Lists the ACLs that match a filter. */
@@ -322,7 +335,7 @@ export class Admin implements AsyncDisposable {
     bindings: readonly acls.AclBinding[],
     options: CallOptions = {},
   ): ItemResults<number, undefined> {
-    return acls.createAcls(this.call(options), bindings);
+    return acls.createAcls(this.change(options), bindings);
   }
 
   /** Deletes and returns the ACLs that match the filters. Results are keyed by index in `filters`. */
@@ -330,7 +343,7 @@ export class Admin implements AsyncDisposable {
     filters: readonly acls.AclBindingFilter[],
     options: CallOptions = {},
   ): ItemResults<number, readonly acls.AclBinding[]> {
-    return acls.deleteAcls(this.call(options), filters);
+    return acls.deleteAcls(this.change(options), filters);
   }
 
   /** Describes the quotas of users, client ids and IP addresses. */
@@ -343,7 +356,7 @@ export class Admin implements AsyncDisposable {
     alterations: readonly quotas.ClientQuotaAlteration[],
     options: quotas.AlterQuotasOptions = {},
   ): ItemResults<number, undefined> {
-    return quotas.alterClientQuotas(this.call(options), alterations, options);
+    return quotas.alterClientQuotas(this.change(options, 'validateOnly'), alterations, options);
   }
 
   /** Lists the SCRAM mechanisms of users, keyed by user. */
@@ -360,22 +373,22 @@ export class Admin implements AsyncDisposable {
     alterations: readonly scram.ScramAlteration[],
     options: CallOptions = {},
   ): ItemResults<string, undefined> {
-    return scram.alterScramCredentials(this.call(options), alterations);
+    return scram.alterScramCredentials(this.change(options), alterations);
   }
 
   /** Creates a delegation token, with which clients can authenticate as its owner. */
   createDelegationToken(options: tokens.CreateTokenOptions = {}): Promise<tokens.DelegationToken> {
-    return tokens.createToken(this.call(options), options);
+    return tokens.createToken(this.change(options, 'owner', 'renewers', 'maxLifetimeMs'), options);
   }
 
   /** Extends a token's lifetime. Resolves to the new expiry time in ms since the epoch. */
   renewDelegationToken(hmac: Buffer, options: tokens.RenewTokenOptions = {}): Promise<number> {
-    return tokens.renewToken(this.call(options), hmac, options);
+    return tokens.renewToken(this.change(options, 'renewPeriodMs'), hmac, options);
   }
 
   /** Shortens a token's lifetime. Resolves to the new expiry time in ms since the epoch. */
   expireDelegationToken(hmac: Buffer, options: tokens.ExpireTokenOptions = {}): Promise<number> {
-    return tokens.expireToken(this.call(options), hmac, options);
+    return tokens.expireToken(this.change(options, 'expiryPeriodMs'), hmac, options);
   }
 
   describeDelegationTokens(
@@ -419,7 +432,7 @@ export class Admin implements AsyncDisposable {
    * coordinator.
    */
   abortTransaction(transaction: transactions.HangingTransaction, options: CallOptions = {}): Promise<void> {
-    return transactions.abortTransaction(this.call(options), transaction);
+    return transactions.abortTransaction(this.change(options), transaction);
   }
 
   /** Fences the producers of transactional ids and aborts their open transactions. Returns the new epochs. */
@@ -427,7 +440,7 @@ export class Admin implements AsyncDisposable {
     transactionalIds: readonly string[],
     options: CallOptions = {},
   ): ItemResults<string, transactions.FencedProducer> {
-    return transactions.fenceProducers(this.call(options), transactionalIds);
+    return transactions.fenceProducers(this.change(options), transactionalIds);
   }
 
   /** Lists the API versions that each broker supports, by broker id. */
@@ -445,7 +458,7 @@ export class Admin implements AsyncDisposable {
     updates: readonly features.FeatureUpdate[],
     options: features.UpdateFeaturesOptions = {},
   ): ItemResults<string, undefined> {
-    return features.updateFeatures(this.call(options), updates, options);
+    return features.updateFeatures(this.change(options, 'validateOnly'), updates, options);
   }
 
   /** Describes the controller quorum of a KRaft cluster. */
@@ -455,16 +468,16 @@ export class Admin implements AsyncDisposable {
 
   /** Unregisters a broker from a KRaft cluster. */
   unregisterBroker(brokerId: number, options: CallOptions = {}): Promise<void> {
-    return quorum.unregisterBroker(this.call(options), brokerId);
+    return quorum.unregisterBroker(this.change(options), brokerId);
   }
 
   /** Adds a controller to the voters of a KRaft cluster. */
   addRaftVoter(voter: quorum.NewRaftVoter, options: quorum.RaftVoterOptions = {}): Promise<void> {
-    return quorum.addRaftVoter(this.call(options), voter, options);
+    return quorum.addRaftVoter(this.change(options, 'clusterId'), voter, options);
   }
 
   removeRaftVoter(voter: quorum.RaftVoter, options: quorum.RaftVoterOptions = {}): Promise<void> {
-    return quorum.removeRaftVoter(this.call(options), voter, options);
+    return quorum.removeRaftVoter(this.change(options, 'clusterId'), voter, options);
   }
 
   /** Closes all connections. Calls in progress reject with CLOSED. */
@@ -474,6 +487,16 @@ export class Admin implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  /** Refuses unknown options, because a call that ignored `dryRun`, for example, would change the cluster. */
+  private change<T extends CallOptions>(options: T, ...own: (keyof T & string)[]): AdminCall {
+    checkNames('this admin call', options, [...own, 'timeoutMs', 'signal']);
+    checkBooleans(
+      options,
+      own.filter((name) => name === 'validateOnly'),
+    );
+    return this.call(options);
   }
 
   private call(options: CallOptions): AdminCall {

@@ -1,3 +1,4 @@
+import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../../wire/kafka/messages/19-create-topics.ts';
@@ -48,6 +49,22 @@ export interface NewTopic {
   readonly assignments?: readonly (readonly number[])[];
   readonly configs?: Readonly<Record<string, string | null>>;
 }
+
+const NEW_TOPIC: OptionNames<NewTopic> = {
+  name: true,
+  partitions: true,
+  replicationFactor: true,
+  assignments: true,
+  configs: true,
+};
+/** The names of kafkajs and other clients. */
+const TOPIC_SYNONYMS: ReadonlyMap<string, keyof NewTopic> = new Map([
+  ['topic', 'name'],
+  ['numPartitions', 'partitions'],
+  ['replicas', 'replicationFactor'],
+  ['replicaAssignment', 'assignments'],
+  ['configEntries', 'configs'],
+]);
 
 export interface CreateTopicsOptions extends MutationOptions {
   /** Checks whether the topics could be created, and creates none. */
@@ -108,6 +125,8 @@ export function createTopics(
   options: CreateTopicsOptions,
 ): ItemResults<string, CreatedTopic> {
   const items = keyed(topics, ({ name }) => name);
+  for (const topic of topics)
+    warnOfUnknown(call.cluster.env.log, 'a new topic', topic, NEW_TOPIC, TOPIC_SYNONYMS);
   return call.toController(
     items,
     async (target, open) => {

@@ -112,6 +112,7 @@ export class MetadataRefresher {
           this.options.fail(withTopic({ topic }, new BrokerError(errorCode, `topic ${topic}`)), topic);
       }
       subscription.matchPattern(metadata, this.options.excludeInternalTopics);
+      subscription.noteTopics(metadata, all);
       cluster.missingLeaders.check([...subscription.partitions].filter(({ paused }) => !paused));
       this.warnOfMissingTopics();
       this.options.refreshed();

@@ -4,6 +4,7 @@ import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { GroupMetadata } from '../consumer/state/consumer-offsets.ts';
 import type { ConsumerRecord, ReceivedBatch, ReceivedRecord } from '../consumer/state/consumer-record.ts';
+import type { RecordMetadata } from '../producer/state/prepared-record.ts';
 import type { ProducerRecord } from '../producer/state/producer-record.ts';
 
 export interface HandlerContext {
@@ -23,7 +24,8 @@ export interface HandlerContext {
 export type RecordHandler<K, V> = (record: ReceivedRecord<K, V>, context: HandlerContext) => unknown;
 export type BatchHandler<K, V> = (batch: ReceivedBatch<K, V>, context: HandlerContext) => unknown;
 
-type Results<K, V> = ProducerRecord<K, V> | readonly ProducerRecord<K, V>[] | undefined;
+type Result<K, V> = ProducerRecord<K, V> | RecordMetadata;
+type Results<K, V> = Result<K, V> | readonly Result<K, V>[] | undefined;
 
 /** Returns the records to write for an input record: one, several or none. */
 export type TransformHandler<A, B, K, V> = (

@@ -9,6 +9,7 @@ import {
 import type { ConsumerGroup } from '../consumer/group/consumer-group.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
+import type { RecordMetadata } from '../producer/state/prepared-record.ts';
 import type { ProducerRecord } from '../producer/state/producer-record.ts';
 import type { GroupMembership, TransactionOffset } from '../producer/state/transaction-offsets.ts';
 import type { TransactionState } from '../producer/state/transaction-state.ts';
@@ -113,8 +114,9 @@ export class Transform<A, B, K, V> implements Run, Caller {
     const { settings } = feed.context;
     checkHandler(handler);
     if (feed.group === undefined || settings.isolationLevel !== 'read_committed') {
-      const needed = "a groupId and isolationLevel: 'read_committed'";
-      throw invalidArgument(`transform needs a consumer with ${needed}`);
+      throw invalidArgument(
+        "transform needs a consumer with a groupId, and without isolationLevel: 'read_uncommitted'",
+      );
     }
     this.feed = feed;
     this.group = feed.group;
@@ -438,8 +440,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
   }
 }
 
-/** A handler may return the result of its own `send`. That has the shape of a record, and would be written as a tombstone. */
-function isUnsent(result: object): boolean {
+/** A handler may return the result of its own `send`. That resembles a record, and must not be sent again. */
+function isUnsent<K, V>(result: ProducerRecord<K, V> | RecordMetadata): result is ProducerRecord<K, V> {
   const { offset } = Object(result);
   return offset === undefined || 'value' in result || 'key' in result || 'headers' in result;
 }

@@ -5,6 +5,7 @@ import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { checkSerdes } from '../common/check-serdes.ts';
 import { invalidArgument, KafkaError } from '../common/kafka-error.ts';
+import { checkBooleans } from '../common/option-words.ts';
 import type { AsyncSerializer, Serializer } from '../common/serde.ts';
 import type { ProducerInterceptor } from './interceptors.ts';
 import type { Partitioner, PartitionerName } from './partitioners.ts';
@@ -161,6 +162,7 @@ export function warnOfIgnoredOptions<K, V>(log: Log, options: ProducerOptions<K,
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
 export function producerSettings<K, V>(options: ProducerOptions<K, V>): ProducerSettings {
   checkSerdes(options);
+  checkBooleans(options, ['idempotence', 'allowAutoTopicCreation']);
   const acks = acksOf(options.acks ?? 'all');
   const retries = atLeast('retries', 0, options.retries ?? NO_LIMIT);
   const maxInFlightRequests = atLeast('maxInFlightRequests', 1, options.maxInFlightRequests ?? 5);

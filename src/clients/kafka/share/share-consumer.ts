@@ -1,7 +1,7 @@
 import { unlessAborted } from '../../../base/abort.ts';
 import { MAX_TIMER_MS } from '../../../base/duration.ts';
 import { pause } from '../../../base/pause.ts';
-import { type OptionNames, warnOfUnknown, warnOnce } from '../../../base/unknown-options.ts';
+import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import {
@@ -110,8 +110,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   /** Connects when it subscribes. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
   constructor(env: Env, options: ShareConsumerOptions<K, V>) {
     if ('autoOffsetReset' in options && options.autoOffsetReset !== undefined)
-      warnOnce(env.log, NO_AUTO_OFFSET_RESET);
-    warnOfUnknown(env.log, 'a share consumer', options, { ...SHARE_CONSUMER_OPTIONS, autoOffsetReset: true });
+      throw invalidArgument(NO_AUTO_OFFSET_RESET);
+    warnOfUnknown(env.log, 'a share consumer', options, SHARE_CONSUMER_OPTIONS);
     this.settings = shareConsumerSettings(options);
     this.env = env;
     this.cluster = new Cluster(env, options);

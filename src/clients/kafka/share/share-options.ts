@@ -2,6 +2,7 @@ import type { OptionNames } from '../../../base/unknown-options.ts';
 import { atLeast, CLUSTER_OPTIONS, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { checkSerdes } from '../common/check-serdes.ts';
 import { invalidArgument, type KafkaError } from '../common/kafka-error.ts';
+import { wordOf } from '../common/option-words.ts';
 import { type AsyncDeserializer, bytesSerde, type Deserializer } from '../common/serde.ts';
 import type { UnparsablePolicy } from '../consumer/state/consumer-record.ts';
 
@@ -87,9 +88,8 @@ export const SHARE_CONSUMER_OPTIONS: OptionNames<ShareConsumerOptions> = {
 };
 
 export const START_SETTING = 'share.auto.offset.reset';
-export const START_REMEDY: string = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest), which also repeats the records that it has acknowledged`;
-/** The warning for `autoOffsetReset`, which users of `Consumer` tend to try first. */
-export const NO_AUTO_OFFSET_RESET: string = `a share consumer has no option autoOffsetReset: ${START_REMEDY}`;
+/** The error for `autoOffsetReset`, which users of `Consumer` tend to try first. */
+export const NO_AUTO_OFFSET_RESET: string = `a share consumer has no option autoOffsetReset: omit it. The group configuration ${START_SETTING} says where a group starts (kafka-configs.sh --alter --group)`;
 
 /** {@link ShareConsumerOptions} with defaults applied, without the cluster options. */
 export interface ShareConsumerSettings<K, V>
@@ -112,9 +112,9 @@ export function shareConsumerSettings<K, V>(
     onUnparsable:
       typeof onUnparsable === 'function'
         ? onUnparsable
-        : oneOf('onUnparsable', ['fail', 'skip', 'raw'], onUnparsable),
-    acknowledgementMode: oneOf('acknowledgementMode', ['implicit', 'explicit'], options.acknowledgementMode),
-    acquireMode: oneOf('acquireMode', ['batch_optimized', 'record_limit'], options.acquireMode),
+        : wordOf('onUnparsable', ['fail', 'skip', 'raw'], onUnparsable),
+    acknowledgementMode: wordOf('acknowledgementMode', ['implicit', 'explicit'], options.acknowledgementMode),
+    acquireMode: wordOf('acquireMode', ['batch_optimized', 'record_limit'], options.acquireMode),
     maxPollRecords: atLeast('maxPollRecords', 1, options.maxPollRecords ?? 500),
     maxPollIntervalMs: atLeast('maxPollIntervalMs', 1, options.maxPollIntervalMs ?? 300_000),
     fetchMinBytes: atLeast('fetchMinBytes', 0, options.fetchMinBytes ?? 1),
@@ -124,11 +124,4 @@ export function shareConsumerSettings<K, V>(
     checkCrcs: options.checkCrcs ?? true,
     onAcknowledged: options.onAcknowledged,
   };
-}
-
-/** Validates an option. The first of `values` is the default. */
-function oneOf<const T extends string>(name: string, values: readonly [T, ...T[]], value: T | undefined): T {
-  if (value === undefined) return values[0];
-  if (values.includes(value)) return value;
-  throw invalidArgument(`${name} is ${value}: specify ${values.join(' or ')}`);
 }

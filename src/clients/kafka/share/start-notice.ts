@@ -7,10 +7,12 @@ import { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
-import { START_REMEDY, START_SETTING } from './share-options.ts';
+import { START_SETTING } from './share-options.ts';
+
+const START_REMEDY = `set the group configuration ${START_SETTING} to earliest before the group first reads a topic (kafka-configs.sh --alter --group), or stop its members and reset its offsets (streamkeeper group reset GROUP --to earliest), which also repeats the records that it has acknowledged`;
 
 /**
- * Warns once when a group starts at the end of a topic that has records. A topic that is new to the group is
+ * Warns once when a group starts at the end of a topic that has records, which is the default of Apache's brokers. A topic that is new to the group is
  * missing from the first assignment while the coordinator initializes its state. The brokers are queried only
  * in that case.
  */

@@ -224,7 +224,7 @@ export type Admin = {
     clusterId: string;
   }>;
   setOffsets(options: { groupId: string; topic: string; partitions: SeekEntry[] }): Promise<void>;
-  resetOffsets(options: { groupId: string; topic: string; earliest: boolean }): Promise<void>;
+  resetOffsets(options: { groupId: string; topic: string; earliest?: boolean }): Promise<void>;
   describeConfigs(configs: {
     resources: ResourceConfigQuery[];
     includeSynonyms: boolean;

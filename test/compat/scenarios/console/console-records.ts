@@ -218,7 +218,12 @@ const wideTopic: Scenario = {
       const firstMs = Date.now() - WIDE_RECORDS;
       const times = Array.from({ length: WIDE_RECORDS }, (_, at) => firstMs + at);
       await producer.sendMany(
-        times.map((timestamp) => ({ topic, timestamp, partition: (timestamp * 7) % WIDE_PARTITIONS })),
+        times.map((timestamp) => ({
+          topic,
+          value: null,
+          timestamp,
+          partition: (timestamp * 7) % WIDE_PARTITIONS,
+        })),
       );
       const [seen, took]: [number[], number[]] = [[], []];
       for (let from: Origin | undefined = 'newest'; from !== undefined; ) {

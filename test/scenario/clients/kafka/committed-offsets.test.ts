@@ -63,6 +63,7 @@ it('a member that reads by a stream is warned once that its transactions are not
     await using consumer = new Consumer(sim.host('client').env, {
       bootstrapServers: 'broker:9092',
       groupId: 'g',
+      enableAutoCommit: false,
     });
     const warnings = (): number => {
       consumer.groupMetadata();

@@ -166,27 +166,29 @@ describe('a consumer', () => {
       assert.deepEqual([stored?.offset, stored?.metadata], [2, 'explicit']);
     }));
 
-  for (const [rule, offset, next, expected, warnings] of [
-    ['keeps a commit beyond the delivered records', 5, 'nothing', 5, 0],
-    ['replaces such a commit after a seek', 5, 'seek', 1, 0],
-    ['replaces such a commit after more records are processed, and warns', 5, 'poll', 3, 1],
-    ['replaces a commit before the processed records, and warns', 0, 'nothing', 1, 1],
-    ['advances from a commit of the delivered records', 2, 'poll', 3, 0],
+  for (const [rule, offset, next, expected] of [
+    ['keeps a commit beyond the delivered records', 5, 'nothing', 5],
+    ['replaces such a commit after a seek', 5, 'seek', 1],
+    ['replaces such a commit after more records are processed', 5, 'poll', 3],
+    ['keeps a commit before the processed records', 0, 'nothing', 0],
+    ['keeps that earlier commit after more records are processed', 0, 'poll', 0],
+    ['replaces that earlier commit after a seek', 0, 'seek', 1],
+    ['advances from a commit of the delivered records', 2, 'poll', 3],
   ] as const)
-    it(`has an auto-commit that ${rule}`, (t) =>
+    it(`has an auto-commit that ${rule}`, () =>
       HandlerWorld.tell(async (world) => {
         await world.send(numbered('v', 6));
         const consumer = world.member('a', { autoCommitIntervalMs: 100, maxPollRecords: 1 });
         const place = { topic: 'in', partition: 0 };
         await consumer.poll();
         await consumer.poll();
-        const { mock } = t.mock.method(world.sim.host('a').env.log, 'warn');
         await consumer.commit([{ ...place, offset }]);
         if (next === 'seek') consumer.seek(place, 1);
         if (next === 'poll') for (let count = 0; count < 2; count++) await consumer.poll();
-        await world.sleep(500);
+        // Longer than the interval at which unchanged offsets are committed again.
+        await world.sleep(61_000);
         await consumer.close();
-        assert.deepEqual([await world.committed(), mock.callCount()], [expected, warnings]);
+        assert.equal(await world.committed(), expected);
       }));
 
   it('auto-commits the processed records on close() if the commit before it fails', () =>

@@ -217,7 +217,7 @@ describe('a consumer', () => {
   it('gives records as a stream, and commits those that have left it', async () => {
     await tell(async ({ consumer, produce, servers }) => {
       await produce('a', 'b', 'c', 'd', 'e');
-      const reader = consumer({ groupId: 'g' });
+      const reader = consumer({ groupId: 'g', enableAutoCommit: true });
       reader.subscribe('numbers');
       const values: string[] = [];
       for await (const { value } of reader.stream() as AsyncIterable<{ value: string }>) {
@@ -393,7 +393,7 @@ describe('a member of a group', () => {
   it('is given the record again at which a loop has failed, however it reads on', async () => {
     await tell(async ({ consumer, produce }) => {
       await produce('a', 'b', 'c');
-      const reader = consumer({ groupId: 'g' });
+      const reader = consumer({ groupId: 'g', enableAutoCommit: true });
       reader.subscribe('numbers');
       const failing = async (records: AsyncIterable<unknown>, at: number) => {
         let count = 0;

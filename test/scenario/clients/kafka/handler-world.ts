@@ -47,9 +47,7 @@ export class HandlerWorld {
     const consumer = new Consumer(this.sim.host(name).env, {
       bootstrapServers,
       groupId: 'group',
-      autoOffsetReset: 'earliest',
       autoCommitIntervalMs: 200,
-      isolationLevel: 'read_committed',
       keyDeserializer: stringSerde,
       valueDeserializer: stringSerde as never,
       ...options,
@@ -88,8 +86,6 @@ export class HandlerWorld {
   async read(topic: string) {
     await using reader = new Consumer(this.sim.host('watcher').env, {
       bootstrapServers,
-      autoOffsetReset: 'earliest',
-      isolationLevel: 'read_committed',
     });
     reader.assign([{ topic, partition: 0 }]);
     const records = await reader.poll({ timeoutMs: 1000 });

@@ -340,7 +340,7 @@ describe('producer.transform', () => {
     const careless = world.member('b', { isolationLevel: 'read_uncommitted' });
     await assert.rejects(
       world.producer({ transactionalId: 'u' }).transform(careless, () => undefined),
-      /read_committed/,
+      /without isolationLevel: 'read_uncommitted'/,
     );
   });
 });

@@ -157,16 +157,21 @@ describe('an abort', () => {
 });
 
 describe('the work of a transaction', () => {
-  scenario('can send from a callback of a connection that a committed transaction opened', async (stage) => {
-    await using producer = await stage.producer();
-    let connection: AsyncResource | undefined;
-    for (const value of ['a', 'b', 'c'])
-      await producer.transaction(() => {
-        connection ??= new AsyncResource('connection');
-        return connection.runInAsyncScope(() => send(producer, value));
-      });
-    assert.deepEqual(await stage.committed(), ['a', 'b', 'c']);
-  });
+  scenario(
+    'can send from a callback of a connection, unless an earlier transaction opened it',
+    async (stage) => {
+      await using producer = await stage.producer();
+      const shared = new AsyncResource('connection');
+      for (const value of ['a', 'b'])
+        await producer.transaction(() => shared.runInAsyncScope(() => send(producer, value)));
+      const late = await producer.transaction(async () => new AsyncResource('connection'));
+      await assert.rejects(
+        producer.transaction(() => late.runInAsyncScope(() => send(producer, 'c'))),
+        /await it there.*open shared connections/,
+      );
+      assert.deepEqual(await stage.committed(), ['a', 'b']);
+    },
+  );
 
   scenario('cannot write to a later transaction after a failure, unless it begins one', async (stage) => {
     await using producer = await stage.producer();
@@ -219,7 +224,7 @@ describe('a producer that gets errors', () => {
     await using admin = new Admin(stage.env, stage.servers);
     await admin.createTopics([{ name: 'old', partitions: 1, replicationFactor: 1 }]);
     await using producer = await stage.producer();
-    await producer.transaction(() => producer.send({ topic: 'old' }));
+    await producer.transaction(() => producer.send({ topic: 'old', value: null }));
     await producer.transaction(() => send(producer, 'a'));
     stage.broker.creatable.clear();
     stage.broker.script('produce', ErrorCode.NOT_LEADER_OR_FOLLOWER);

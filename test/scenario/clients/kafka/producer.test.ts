@@ -330,7 +330,7 @@ describe('a producer', () => {
           [{ topic: 'no such name!', value: 'x' }, 'INVALID_TOPIC_EXCEPTION'],
         ] as const;
         for (const [record, code] of wrong) {
-          await assert.rejects(producer.send(record), (error) => isKafkaError(error, code), code);
+          await assert.rejects(producer.send(record as never), (error) => isKafkaError(error, code), code);
         }
         await assert.rejects(producer.send({ topic: 'orders', value: 'x'.repeat(1000) }), /for topic orders/);
         const ofKafkajs = { topic: 'orders', messages: [{ value: 'x' }] } as unknown as [];
@@ -365,8 +365,9 @@ describe('a producer', () => {
                 void seen.push(`${record.value?.n} ${metadata?.offset} ${error?.name}`),
             },
             {
-              onSend: () => {
-                throw new Error('of no account');
+              onSend: (record) => {
+                if (record.key === 'secret') throw new Error('cannot mask');
+                return record;
               },
             },
           ],
@@ -374,6 +375,10 @@ describe('a producer', () => {
         async (producer) => {
           await producer.send({ topic: 'orders', key: 'a', value: { n: 1 } });
           await assert.rejects(producer.send({ topic: 'orders', partition: 9, value: { n: 2 } }));
+          await assert.rejects(
+            producer.send({ topic: 'orders', key: 'secret', value: { n: 3 } }),
+            /cannot mask/,
+          );
         },
       );
       assert.deepEqual(seen, ['2 0 undefined', '3 undefined KafkaError']);
@@ -396,7 +401,10 @@ describe('a producer', () => {
       try {
         await withProducer(env, { clientId: 'me' }, async (producer) => {
           await producer.send({ topic: 'orders', key: 'k', value: null, headers: { own: 'x' } });
-          await producer.sendMany([{ topic: 'orders', value: 'a' }, { topic: 'orders' }]);
+          await producer.sendMany([
+            { topic: 'orders', value: 'a' },
+            { topic: 'orders', value: null },
+          ]);
           await assert.rejects(producer.send({ topic: 'orders', partition: 9, value: 'x' }));
         });
       } finally {
@@ -564,7 +572,7 @@ it('a producer finds a newly added partition, and does not block long on nonexis
     const options = { bootstrapServers, idempotence: false, maxBlockMs: 2000 };
     await using producer = new Producer(sim.host('client').env, options);
     const send = (partition: number) =>
-      producer.send({ topic: 'orders', partition }).then(
+      producer.send({ topic: 'orders', partition, value: null }).then(
         ({ offset }) => offset,
         ({ code }) => code,
       );

@@ -206,10 +206,11 @@ describe('a new share group', () => {
   }
 
   it('names the setting that stands for autoOffsetReset', async () => {
-    await runShareScenario(async ({ member, warnings }) => {
-      member({ autoOffsetReset: 'earliest' } as never);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings.join(), /no option autoOffsetReset.*share.auto.offset.reset/);
+    await runShareScenario(async ({ member }) => {
+      assert.throws(
+        () => member({ autoOffsetReset: 'earliest' } as never),
+        /no option autoOffsetReset.*share.auto.offset.reset/,
+      );
     });
   });
 });

@@ -334,8 +334,8 @@ describe('a record that reaches no batch', () => {
   const limits = { maxRequestBytes: 1000, maxBlockMs: 1000 };
   for (const [why, record] of [
     ['it is too large', { topic: 'orders', value: 'v'.repeat(2000) }],
-    ['there is no such topic', { topic: 'missing' }],
-    ['there is no such partition', { topic: 'orders', partition: 9 }],
+    ['there is no such topic', { topic: 'missing', value: null }],
+    ['there is no such partition', { topic: 'orders', partition: 9, value: null }],
   ] as const) {
     it(`fails its transaction when ${why}`, async () => {
       const story = async ({ coordinator, producer, send }: Story): Promise<void> => {
@@ -371,7 +371,7 @@ describe('a record that reaches no batch', () => {
         withCode('SERIALIZATION'),
       );
       const controller = new AbortController();
-      const sent = producer.send({ topic: 'missing' }, { signal: controller.signal });
+      const sent = producer.send({ topic: 'missing', value: null }, { signal: controller.signal });
       controller.abort();
       await assert.rejects(sent);
       await coordinator.sim.advance(2000);
@@ -394,7 +394,7 @@ describe('a call that takes too long', () => {
         if (call !== 'initTransactions') {
           await producer.initTransactions();
           producer.beginTransaction();
-          await producer.send({ topic: 'orders' });
+          await producer.send({ topic: 'orders', value: null });
         }
         coordinator.script(call === 'initTransactions' ? 'init' : 'end', ...busy(6));
         await assert.rejects(producer[call](), withCode('TIMED_OUT'));

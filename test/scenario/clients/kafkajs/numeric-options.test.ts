@@ -72,15 +72,4 @@ describe('loosely specified options of the kafkajs facade', { timeout: 120_000 }
     await t.send({}, {}, { ...warningsTo(lines), connectionTimeout: '10s' } as object);
     assert.match(lines.join(), /Invalid connectionTimeout "10s"/);
   });
-
-  scenario('resetOffsets warns once if earliest is omitted', async (t) => {
-    const lines: string[] = [];
-    const admin = t.admin({}, warningsTo(lines));
-    const counts: number[] = [];
-    for (const earliest of [false, undefined, undefined]) {
-      await admin.resetOffsets({ groupId: t.name, topic: t.name, earliest: earliest as boolean });
-      counts.push(lines.filter((line) => line.includes('pass earliest: true')).length);
-    }
-    assert.deepEqual(counts, [0, 1, 1]);
-  });
 });

@@ -91,10 +91,22 @@ export function differences(ours: Matrix, apache: Matrix): string[] {
       const [mine = -1, theirs = -1] = [places[at], apache.cases[name]?.[at]];
       if (compared.has(`${mine} ${theirs}`)) continue;
       compared.add(`${mine} ${theirs}`);
-      compare(`${probe} with ${name}`, ours.answers[probe]?.[mine], apache.answers[probe]?.[theirs]);
+      compare(
+        `${probe} with ${name}`,
+        ours.answers[probe]?.[mine],
+        withOurDefault(apache.answers[probe]?.[theirs]),
+      );
     }
   }
   for (const step of Object.keys({ ...apache.story, ...ours.story }))
     compare(step, ours.story[step], apache.story[step]);
   return found;
+}
+
+/** The default of `share.isolation.level` differs from Apache's on purpose. */
+function withOurDefault(answer: Json | undefined): Json | undefined {
+  const setting = '"name":"share.isolation.level","value":';
+  const text = JSON.stringify(answer ?? null);
+  const ours = text.replace(`${setting}"read_uncommitted"`, `${setting}"read_committed"`);
+  return ours === text ? answer : JSON.parse(ours);
 }

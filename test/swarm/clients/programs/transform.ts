@@ -231,8 +231,6 @@ class TransformRun implements ProgramRun {
           sessionTimeoutMs: heartbeatIntervalMs * inRange(random, 6, 20),
         }),
         groupId: 'group',
-        isolationLevel: 'read_committed',
-        autoOffsetReset: 'earliest',
         allowAutoCreateTopics: random.chance(0.3),
         enableAutoCommit: random.chance(0.7),
         autoCommitIntervalMs: inRange(random, 50, 5000),

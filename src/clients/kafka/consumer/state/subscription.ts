@@ -1,8 +1,16 @@
 import { isRegExp } from 'node:util/types';
-import type { ClusterMetadata, TopicPartition } from '../../cluster/cluster-metadata.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import { ZERO_UUID } from '../../../../wire/kafka/schema/index.ts';
+import type { ClusterMetadata, TopicInfo, TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { invalidState } from '../../common/kafka-error.ts';
 import { AssignedPartition } from './assigned-partition.ts';
 import { SubscriptionPattern } from './subscription-pattern.ts';
+
+/** The errors of a topic that does not exist yet. ZooKeeper-mode brokers return the second while they auto-create it. */
+const ABSENT: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+]);
 
 export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
 
@@ -24,6 +32,10 @@ export class Subscription {
   /** By `topic-partition`. */
   private readonly assigned = new Map<string, AssignedPartition>();
   private assignedTopics: ReadonlySet<string> = new Set();
+  /** Each subscribed topic as the first metadata after its subscription showed it. Undefined if it did not exist. */
+  private readonly initial = new Map<string, TopicInfo | undefined>();
+  /** Whether the pattern has been matched against the metadata of all topics. */
+  private hasListed = false;
   private hasRechecks = false;
   private hasUnread = false;
 
@@ -107,6 +119,8 @@ export class Subscription {
     this.topics = isPattern ? new Set() : topics;
     this.pattern = isRegExp(topics) ? topics : undefined;
     this.brokerPattern = topics instanceof SubscriptionPattern ? topics.pattern : undefined;
+    this.hasListed = false;
+    for (const topic of this.initial.keys()) if (!this.topics.has(topic)) this.initial.delete(topic);
   }
 
   /** Clears the subscription and the assignment. */
@@ -117,6 +131,7 @@ export class Subscription {
     this.groupTopics = new Set();
     this.pattern = undefined;
     this.brokerPattern = undefined;
+    this.initial.clear();
   }
 
   /** Replaces the assignment. Partitions that remain keep their positions. */
@@ -133,6 +148,26 @@ export class Subscription {
       if (!this.assigned.has(key)) this.assigned.set(key, new AssignedPartition(partition));
     }
     this.assignedTopics = new Set(Array.from(this.partitions, ({ topic }) => topic));
+  }
+
+  /** Records the topics that this metadata is the first to describe since their subscription. */
+  noteTopics({ brokers, topics, topicErrors }: ClusterMetadata, isListing: boolean): void {
+    // A starting broker knows no broker and no topic.
+    if (brokers.size === 0) return;
+    for (const topic of this.topics) {
+      if (this.initial.has(topic)) continue;
+      const isAbsent = this.hasListed || ABSENT.has(topicErrors.get(topic));
+      if (isAbsent || topics.has(topic)) this.initial.set(topic, isAbsent ? undefined : topics.get(topic));
+    }
+    if (isListing && this.kind === 'pattern') this.hasListed = true;
+  }
+
+  /** Whether the partition was created after the subscription, so that all its records are new. */
+  isNewer({ topic, partition, topicId }: AssignedPartition): boolean {
+    const initial = this.initial.get(topic);
+    if (initial === undefined) return this.initial.has(topic);
+    const isRecreated = initial.topicId !== ZERO_UUID && topicId !== undefined && topicId !== initial.topicId;
+    return isRecreated || partition >= initial.partitions.length;
   }
 
   /** Updates the topics that match the pattern. Returns whether they have changed. */

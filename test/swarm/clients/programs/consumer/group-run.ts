@@ -349,7 +349,7 @@ class GroupRun<M extends Member> implements ProgramRun {
     for (const { context, sought } of this.members) {
       if (context.process !== process) continue;
       const skips =
-        context.options.autoOffsetReset !== 'earliest' && context.options.autoOffsetReset !== 'none';
+        context.options.autoOffsetReset !== undefined && context.options.autoOffsetReset !== 'none';
       for (const { name: topic, partitions } of (response as Infer<typeof ListOffsetsResponse>).topics) {
         for (const { partitionIndex: partition, offset = -1 } of partitions)
           if (skips || sought.has(nameOf({ topic, partition })))

@@ -38,12 +38,13 @@ export function drawConsumerOptions(random: SimRandom, process: ClientProcess, s
   return {
     ...process.drawOptions(random),
     ...drawGroupOptions(random, process, shape),
-    isolationLevel: shape.isolation,
-    autoOffsetReset: weighted<NonNullable<Options['autoOffsetReset']>>(random, [
-      [12, 'earliest'],
-      [1, 'latest'],
-      [1, 'none'],
-      [1, { byDurationMs: inRange(random, 0, 10_000) }],
+    // The invariants on committed and skipped records must hold without these two options.
+    ...(shape.isolation === 'read_uncommitted' && { isolationLevel: shape.isolation }),
+    ...weighted<Pick<Options, 'autoOffsetReset'>>(random, [
+      [12, {}],
+      [1, { autoOffsetReset: 'latest' }],
+      [1, { autoOffsetReset: 'none' }],
+      [1, { autoOffsetReset: { byDurationMs: inRange(random, 0, 10_000) } }],
     ]),
     onUnparsable: pick(random, ['fail', 'skip', 'raw'] as const),
     fetchMinBytes: random.chance(0.7) ? 1 : inRange(random, 0, 2 ** 20),

@@ -194,10 +194,9 @@ export class Member {
     let record = first && this.receive(batch, first);
     for (const message of batch.messages) {
       if (payload.isStale()) return;
-      if (!options.eachBatchAutoResolve && message !== first) {
-        if (!payload.isRunning() || (!this.world.isCalm && random.chance(0.1))) return;
-      }
       if (message !== first) {
+        if (!payload.isRunning()) return;
+        if (!options.eachBatchAutoResolve && !this.world.isCalm && random.chance(0.1)) return;
         const expected = record?.log.next(record.offset + 1, this.model.isolation);
         record = this.world.logs.find(
           batch.topic,

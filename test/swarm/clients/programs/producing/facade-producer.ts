@@ -11,7 +11,7 @@ import type {
 } from '../../../../../src/clients/kafkajs/types/producer.ts';
 import type { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import { CallbackError, type ClientProcess } from '../../client-process.ts';
-import { inRange } from '../../draw.ts';
+import { inRange, pick } from '../../draw.ts';
 import { STABLE_TOPIC, type World } from '../../world.ts';
 import { Sender, type SendPlan, type Sends, type Sent } from './sends.ts';
 import type { ModelTransaction, TransactionModel } from './transaction-model.ts';
@@ -24,7 +24,7 @@ export interface FacadeOptions {
 }
 
 export function drawFacadeOptions(world: World, process: ClientProcess, random: SimRandom): FacadeOptions {
-  const idempotent = random.chance(0.6);
+  const idempotent = pick(random, [undefined, undefined, undefined, true, false]);
   const retry = {
     initialRetryTime: random.chance(0.1) ? 0 : inRange(random, 20, 500),
     maxRetryTime: inRange(random, 20, 10_000),
@@ -43,7 +43,7 @@ export function drawFacadeOptions(world: World, process: ClientProcess, random: 
       retry,
     },
     producer: {
-      idempotent,
+      ...(idempotent !== undefined && { idempotent }),
       transactionalId: 'id',
       transactionTimeout: random.chance(0.5) ? 900_000 : inRange(random, 1000, 60_000),
       allowAutoTopicCreation: random.chance(0.5),
@@ -107,7 +107,9 @@ export class FacadeProducer {
     this.producer = kafka.producer({ ...options.producer, createPartitioner: () => partitioner });
     this.admin = kafka.admin();
     this.senders = {
-      replicated: new Sender(process, { idempotence: options.producer.idempotent === true }),
+      replicated: new Sender(process, {
+        idempotence: options.producer.idempotent ?? options.kafka.retry?.retries !== 0,
+      }),
       unreplicated: new Sender(process, { idempotence: false, acks: 1 }),
       transactional: new Sender(process, {}),
     };

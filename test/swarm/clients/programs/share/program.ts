@@ -18,7 +18,6 @@ export const shareProgram: ClientProgram = {
   apis: ['ShareFetch', 'ShareAcknowledge', 'ShareGroupHeartbeat', 'Metadata', 'FindCoordinator'],
   needsRecords: true,
   brokerSettings: (random) => ({
-    'streamkeeper.share.auto.offset.reset': 'earliest',
     'group.share.min.record.lock.duration.ms': '1000',
     'group.share.record.lock.duration.ms': `${inRange(random, 1000, random.chance(0.9) ? 4000 : 30_000)}`,
     'group.share.delivery.count.limit': `${inRange(random, 2, 10)}`,
@@ -56,7 +55,7 @@ function drawRun(random: SimRandom): RunDraw {
     retry: { attempts: inRange(random, 1, 4), backoff: inRange(random, 0, 3000) },
     hasDeadLetters: random.chance(0.3),
     finishWithin: inRange(random, 0, 20_000),
-    onError: pick(random, ['release', 'reject', 'either'] as const),
+    onError: pick(random, ['release', 'reject', 'either', 'default'] as const),
   };
 }
 
@@ -109,7 +108,7 @@ class ShareRun implements ProgramRun {
   async start(): Promise<void> {
     const { isReadCommitted, canRenew } = this.model.rules;
     const changes = Object.entries({
-      'share.isolation.level': isReadCommitted ? 'read_committed' : 'read_uncommitted',
+      ...(!isReadCommitted && { 'share.isolation.level': 'read_uncommitted' }),
       'share.renew.acknowledge.enable': `${canRenew}`,
     }).map(([name, value]) => ({ name, value, operation: 'SET' as const }));
     await this.admin.incrementalAlterConfigs([{ type: 'GROUP', name: GROUP, changes }]);

@@ -18,7 +18,7 @@ import { DEAD_LETTER_TOPIC, type Delivered, placeOf, type ShareModel } from './m
 export type WorkerOptions = ShareConsumerOptions<Buffer, string>;
 export type RunDraw = Omit<ShareRunOptions, 'onError' | 'signal' | 'then'> & {
   readonly hasDeadLetters: boolean;
-  readonly onError: 'release' | 'reject' | 'either';
+  readonly onError: 'release' | 'reject' | 'either' | 'default';
 };
 
 export function drawAcknowledgement(random: SimRandom): AcknowledgeType {
@@ -126,7 +126,8 @@ export class ShareWorker {
       if (!signal.aborted) model.allow(consumer.memberId, 'accept', placeOf(record));
     };
     const onError = (_: unknown, record: ConsumerRecord<unknown, unknown>): ShareErrorAction => {
-      const chosen = action === 'either' ? pick(random, ['release', 'reject'] as const) : action;
+      const chosen =
+        action === 'either' || action === 'default' ? pick(random, ['release', 'reject'] as const) : action;
       const letter = hasDeadLetters ? String(record.value ?? record.unparsed?.value) : undefined;
       if (chosen === 'reject') model.allow(consumer.memberId, 'reject', placeOf(record), letter);
       return chosen;
@@ -135,7 +136,11 @@ export class ShareWorker {
       this.acceptImplicitly();
       // biome-ignore lint/suspicious/noThenProperty: the option has this name
       const letters = hasDeadLetters ? { then: deadLetters(DEAD_LETTER_TOPIC) } : {};
-      return consumer.run(handler, { ...options, ...letters, onError, signal });
+      return consumer.run(handler, {
+        ...options,
+        ...(action !== 'default' && { ...letters, onError }),
+        signal,
+      });
     });
   }
 

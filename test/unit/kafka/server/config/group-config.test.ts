@@ -60,7 +60,7 @@ describe('the configuration of a group', () => {
   test('says where each value is from', () => {
     const { config } = load({
       'group.share.delivery.count.limit': '3',
-      'streamkeeper.share.auto.offset.reset': 'earliest',
+      'streamkeeper.share.auto.offset.reset': 'latest',
     });
     const keys = ['share.auto.offset.reset', 'share.delivery.count.limit', 'share.isolation.level'];
     const options = { keys, includeSynonyms: true, includeDocumentation: false };
@@ -70,16 +70,16 @@ describe('the configuration of a group', () => {
         synonyms.map(({ name, value, source }) => `${source} ${name}=${value}`),
       ),
       [
-        ['4 streamkeeper.share.auto.offset.reset=earliest', '5 share.auto.offset.reset=latest'],
+        ['4 streamkeeper.share.auto.offset.reset=latest', '5 share.auto.offset.reset=earliest'],
         [
           '8 share.delivery.count.limit=4',
           '4 group.share.delivery.count.limit=3',
           '5 group.share.delivery.count.limit=5',
         ],
-        ['5 share.isolation.level=read_uncommitted'],
+        ['5 share.isolation.level=read_committed'],
       ],
     );
-    assert.deepEqual(groupSettings(config, new Map()).shareAutoOffsetReset, { kind: 'earliest' });
+    assert.deepEqual(groupSettings(config, new Map()).shareAutoOffsetReset, { kind: 'latest' });
   });
 
   for (const [name, value, complaint] of [

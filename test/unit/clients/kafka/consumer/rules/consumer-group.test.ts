@@ -58,7 +58,7 @@ describe('an auto-commit', () => {
     [{ phase: 'resetting' }, {}, []],
     [{ phase: 'validating' }, {}, ['0@5']],
     [{ needsSeek: true }, {}, []],
-    [{ recheck: 'on-read' }, {}, ['0@5']],
+    [{ recheck: 'on-read' }, { isolationLevel: 'read_uncommitted' }, ['0@5']],
     [{ recheck: 'on-read' }, READ_COMMITTED, []],
     [{ recheck: 'on-read', isSought: true }, READ_COMMITTED, ['0@5']],
   ] satisfies [Changes, BedOptions, string[]][]) {

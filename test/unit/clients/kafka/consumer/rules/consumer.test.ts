@@ -105,9 +105,9 @@ describe('a consumer', () => {
   }
 
   for (const [options, lookups] of [
-    [{}, 0],
-    [{ enableAutoCommit: false }, 1],
-    [{ isolationLevel: 'read_committed' }, 1],
+    [{ isolationLevel: 'read_uncommitted' }, 0],
+    [{ isolationLevel: 'read_uncommitted', enableAutoCommit: false }, 1],
+    [{}, 1],
   ] as const) {
     it(`fetches the offset of an assigned partition ${lookups} more times at the first read with ${JSON.stringify(options)}`, async () => {
       const bed = new CallsBed({ ...GROUP, ...options });
@@ -150,7 +150,7 @@ describe('a consumer', () => {
   });
 
   for (const [options, position, lag] of [
-    [{}, 6, 94],
+    [{ isolationLevel: 'read_uncommitted' }, 6, 94],
     [{ ...GROUP, isolationLevel: 'read_committed' }, 5, 45],
   ] as const) {
     it(`continues at ${position} after a loop exits at 5, with ${JSON.stringify(options)}`, async () => {
@@ -232,7 +232,7 @@ describe('a consumer', () => {
   });
 
   it('passes an error to its stream, and commits only records that have left the stream', async () => {
-    const bed = await new CallsBed(GROUP).fetched();
+    const bed = await new CallsBed({ ...GROUP, enableAutoCommit: true }).fetched();
     const all = await bed.call((consumer) => consumer.stream().toArray());
     await bed.next(Fetch).respond(MALFORMED);
     await bed.advance(5000);

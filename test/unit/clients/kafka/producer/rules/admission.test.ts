@@ -196,11 +196,7 @@ describe('send', () => {
 
   it('accepts tombstones, unknown fields and every timestamp from 0', async () => {
     const bed = new ProducerBed();
-    const all = [
-      { timestamp: 0, value: undefined },
-      { exactTimestamp: 0n, messages: [] },
-      { timestamp: 2 ** 60 },
-    ];
+    const all = [{ timestamp: 0, value: null }, { exactTimestamp: 0n, messages: [] }, { timestamp: 2 ** 60 }];
     const sent = await bed.call((producer) =>
       producer.sendMany(new Set(all.map((one) => ({ ...RECORD, ...one })))),
     );

@@ -121,7 +121,7 @@ describe('a transaction', () => {
       const bed = await begun();
       bed.holdsMetadata = true;
       const controller = new AbortController();
-      await bed.call((producer) => producer.send({ topic: 't' }, { signal: controller.signal }));
+      await bed.call((producer) => producer.send({ topic: 't', value: null }, { signal: controller.signal }));
       if (isAborted) controller.abort();
       const commit = await bed.commit();
       await bed.next(Metadata).respond(MALFORMED);

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { ConsumerRunConfig } from '../../../../src/clients/kafkajs/types/consumer.ts';
+import { OffsetCommitRequest } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
+import { InitProducerIdRequest } from '../../../../src/wire/kafka/messages/22-init-producer-id.ts';
+import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
+
+const topic = 'jobs';
+const groupId = 'workers';
+
+/** One partition with the values 0 to 9. */
+async function stageOf(world: KafkaJSWorld) {
+  await world.cluster.createTopic(topic, [[1]]);
+  const kafka = world.kafka('app');
+  const [admin, producer] = [kafka.admin(), kafka.producer()];
+  await Promise.all([admin.connect(), producer.connect()]);
+  const send = (...values: string[]) =>
+    producer.send({ topic, messages: values.map((value) => ({ value })) });
+  await send(...'0123456789');
+  const start = async (fromBeginning: boolean, config?: ConsumerRunConfig) => {
+    const values: string[] = [];
+    const consumer = kafka.consumer({ groupId });
+    await consumer.connect();
+    await consumer.subscribe({ topic, fromBeginning });
+    await consumer.run(
+      config ?? { eachMessage: async ({ message }) => void values.push(String(message.value)) },
+    );
+    return { consumer, values };
+  };
+  const read = async (fromBeginning: boolean) => {
+    const { consumer, values } = await start(fromBeginning);
+    await world.sleep('app', 10_000);
+    await consumer.disconnect();
+    return values.join('');
+  };
+  return { world, admin, producer, send, start, read };
+}
+
+function story(name: string, tell: (stage: Awaited<ReturnType<typeof stageOf>>) => Promise<void>): void {
+  it(name, () => {
+    const world = new KafkaJSWorld(1);
+    return world.cluster.run(1, async () => {
+      const stage = await stageOf(world);
+      await tell(stage);
+      await Promise.all([stage.admin.disconnect(), stage.producer.disconnect()]);
+    });
+  });
+}
+
+describe('streamkeeper/kafkajs with default options', () => {
+  story('is idempotent, unless an option rules that out', async ({ world }) => {
+    assert.equal(world.asked('app', InitProducerIdRequest).length, 1);
+    for (const [config, acks] of [
+      [{ idempotent: false }, -1],
+      [{ retry: { retries: 0 } }, -1],
+      [{}, 1],
+    ] as const) {
+      const producer = world.kafka('other').producer(config);
+      await producer.connect();
+      await producer.send({ topic, acks, messages: [{ value: 'x' }] });
+      await producer.disconnect();
+    }
+    assert.deepEqual(world.asked('other', InitProducerIdRequest), []);
+  });
+
+  story(
+    'keeps the rest of a batch that a stopped handler has left, with its leader epoch',
+    async ({ world, start, read }) => {
+      let done = 0;
+      const { consumer } = await start(true, {
+        eachBatch: async ({ batch, isRunning, resolveOffset }) => {
+          for (const { offset } of batch.messages) {
+            if (!isRunning()) return;
+            await world.sleep('app', 1000);
+            resolveOffset(offset);
+            done++;
+          }
+        },
+      });
+      await world.until('three are done', () => done >= 3);
+      await consumer.disconnect();
+      const commit = world.asked('app', OffsetCommitRequest).at(-1)?.topics[0]?.partitions[0];
+      assert.deepEqual([commit?.committedOffset, commit?.committedLeaderEpoch], [4, 0]);
+      assert.equal(await read(true), '456789');
+    },
+  );
+
+  story('keeps a commit before the resolved offset, until a seek', async ({ world, admin, send, start }) => {
+    const committed = async () => {
+      await world.sleep('app', 10_000);
+      return (await admin.fetchOffsets({ groupId, topics: [topic] }))[0]?.partitions[0]?.offset;
+    };
+    const { consumer } = await start(true);
+    assert.equal(await committed(), '10');
+    await consumer.commitOffsets([{ topic, partition: 0, offset: '2' }]);
+    await send('a');
+    assert.equal(await committed(), '2');
+    consumer.seek({ topic, partition: 0, offset: '5' });
+    assert.equal(await committed(), '11');
+    await consumer.disconnect();
+  });
+
+  story('moves an offset that is out of range to the nearer end', async ({ admin, read }) => {
+    await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '7' }] });
+    for (const [offset, expected] of [
+      ['2', '789'],
+      ['50', ''],
+    ] as const) {
+      await admin.setOffsets({ groupId, topic, partitions: [{ partition: 0, offset }] });
+      assert.equal(await read(false), expected);
+    }
+  });
+
+  story('lets fromBeginning decide after resetOffsets without earliest', async ({ admin, read }) => {
+    for (const [choice, fromBeginning, expected] of [
+      [{}, true, '0123456789'],
+      [{}, false, ''],
+      [{ earliest: false }, true, ''],
+      [{ earliest: true }, false, '0123456789'],
+    ] as const) {
+      await admin.resetOffsets({ groupId, topic, ...choice });
+      assert.equal(await read(fromBeginning), expected);
+    }
+  });
+});
