@@ -1,5 +1,4 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
-import type { Log } from '../../../env/log.ts';
 import { batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { CHECK_REPLICAS } from '../common/damaged-records.ts';
@@ -58,16 +57,11 @@ export function readAcquired<K, V>(
   bytes: Buffer,
   ranges: readonly AcquiredRange[],
   rules: SyncRules<K, V> & { readonly checkCrcs: boolean },
-  log?: Log,
 ): AcquiredRecords<K, V> {
-  const make = recordFactory<K, V>(
-    partition.topic,
-    {
-      ...rules,
-      onUnparsable: sharePolicy(rules.onUnparsable),
-    },
-    log,
-  );
+  const make = recordFactory<K, V>(partition.topic, {
+    ...rules,
+    onUnparsable: sharePolicy(rules.onUnparsable),
+  });
   return readAcquiredBy(partition, bytes, ranges, { make, checkCrcs: rules.checkCrcs });
 }
 

@@ -166,7 +166,7 @@ export class Deliveries<K, V> {
     const fetched = new CompletedFetch<K, V>(batch, this.nowMs + this.lockTimeoutMs);
     let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
     if (areSyncRules(settings)) {
-      const records = readAcquired<K, V>(partition, bytes, ranges, settings, this.cluster.env.log);
+      const records = readAcquired<K, V>(partition, bytes, ranges, settings);
       fetched.items = records.items;
       read = records;
     } else {

@@ -1,5 +1,4 @@
 import { isError } from '../../../../base/realm.ts';
-import type { Log } from '../../../../env/log.ts';
 import { inBackground, type Timer, type Timers } from '../../../../env/timers.ts';
 import { retryBackoffOf } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -98,7 +97,7 @@ export class Parsing<K, V> {
   private advance(parse: Parse<K, V>): void {
     for (let { part } = parse; part !== undefined; { part } = parse) {
       try {
-        const result = deserialized(parse.raw, part, this.rules[DESERIALIZERS[part]], this.cluster.env.log);
+        const result = deserialized(parse.raw, part, this.rules[DESERIALIZERS[part]]);
         if (this.mustWait(part, result)) {
           void this.await(parse, part, result);
           return;
@@ -181,11 +180,10 @@ function deserialized(
   raw: RawRecord,
   part: 'key' | 'value',
   deserializer: Deserializer<unknown> | AsyncDeserializer<unknown>,
-  log: Log,
 ): unknown {
   const { topic, headers, [part]: bytes } = raw;
   if (bytes === null) return null;
   return isAsyncDeserializer(deserializer)
     ? deserializer.deserializeAsync(bytes, { topic, part, headers })
-    : deserializer.deserialize(bytes, { topic, part, log });
+    : deserializer.deserialize(bytes, { topic, part });
 }

@@ -1,5 +1,4 @@
 import { errorMessage } from '../../../../base/error-message.ts';
-import type { Log } from '../../../../env/log.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncDeserializer,
@@ -30,11 +29,10 @@ export function areSyncRules<K, V>(rules: RecordRules<K, V>): rules is SyncRules
 export function recordFactory<K, V>(
   topic: string,
   rules: SyncRules<K, V>,
-  log?: Log,
 ): RecordFactory<ConsumerRecord<K, V>> {
   const { keyDeserializer, valueDeserializer } = rules;
-  const keyContext: SerdeContext = { topic, part: 'key', log };
-  const valueContext: SerdeContext = { topic, part: 'value', log };
+  const keyContext: SerdeContext = { topic, part: 'key' };
+  const valueContext: SerdeContext = { topic, part: 'value' };
   return (raw) => {
     let key: K | null = null;
     let value: V | null = null;
