@@ -1,4 +1,5 @@
-import type { OptionNames } from '../../../base/unknown-options.ts';
+import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
+import type { Log } from '../../../env/log.ts';
 import type { ACL, Stat } from '../../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
 import type { MultiOp, MultiResult } from '../../../wire/zookeeper/multi.ts';
@@ -26,6 +27,9 @@ export type MultiOperation =
   | { op: 'delete'; path: string; version?: number }
   | { op: 'setData'; path: string; data: DataInput; version?: number }
   | { op: 'check'; path: string; version?: number };
+
+const CREATE_FIELDS = { op: true, path: true, data: true, ...CREATE_OPTIONS } as const;
+const CHANGE_FIELDS = { op: true, path: true, data: true, version: true } as const;
 
 /** The result of one operation of a multi. */
 export type MultiOperationResult =
@@ -87,7 +91,14 @@ export function createOp(
   return { type: options.withStat ? OpCode.create2 : OpCode.create, request };
 }
 
-export function toMultiOp(chroot: Chroot, operation: MultiOperation): MultiOp {
+export function toMultiOp(chroot: Chroot, operation: MultiOperation, log: Log): MultiOp {
+  // A misspelled version would make the change unconditional.
+  warnOfUnknown(
+    log,
+    'an operation of multi',
+    operation,
+    operation.op === 'create' ? CREATE_FIELDS : CHANGE_FIELDS,
+  );
   if (operation.op === 'create') {
     return createOp(chroot, operation.path, operation.data ?? null, { ...operation, withStat: true });
   }

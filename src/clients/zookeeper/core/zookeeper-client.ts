@@ -365,7 +365,7 @@ export class ZooKeeperClient {
    */
   multi(operations: readonly MultiOperation[]): Promise<MultiOperationResult[]> {
     return this.call('', () => {
-      const ops = operations.map((operation) => toMultiOp(this.chroot, operation));
+      const ops = operations.map((operation) => toMultiOp(this.chroot, operation, this.env.log));
       return {
         type: OpCode.multi,
         write: (writer) => writeMultiRequest(writer, ops),

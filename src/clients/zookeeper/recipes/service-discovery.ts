@@ -4,6 +4,7 @@ import { warnOfUnknown } from '../../../base/unknown-options.ts';
 import { stringifyWhole } from '../../../base/whole-json.ts';
 import { childOf, ensureContainer } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { ZooKeeperError } from '../core/zookeeper-error.ts';
 import type { CachedNode } from './cached-nodes.ts';
 import { ChildrenCache } from './children-cache.ts';
 import { Membership } from './membership.ts';
@@ -39,8 +40,15 @@ export class ServiceDiscovery {
     options: { countVisits?: boolean } = {},
   ): Promise<Ownership> {
     warnOfUnknown(this.client.env.log, 'register', options, { countVisits: true });
-    const group = new Membership(this.client, childOf(this.path, service));
-    const registration = await group.join(instance.id, Buffer.from(stringifyWhole(instance, true)));
+    const path = childOf(this.path, service);
+    const data = Buffer.from(stringifyWhole(instance, true));
+    // Callers would skip it.
+    if (parseInstance(data) === undefined) {
+      const text =
+        'an instance needs strings as its id and address, and a number as its port, as in port: Number(process.env.PORT)';
+      throw new ZooKeeperError('BADARGUMENTS', path, { text });
+    }
+    const registration = await new Membership(this.client, path).join(instance.id, data);
     if (options.countVisits === true) await addVisitCount(this.client, registration);
     return registration;
   }

@@ -8,6 +8,7 @@ import {
   Membership,
   PriorityQueue,
   Queue,
+  ServiceDiscovery,
   ZooKeeperClient,
   ZooKeeperError,
 } from '../../../../../src/clients/zookeeper/index.ts';
@@ -317,5 +318,31 @@ describe('lease', () => {
       await waiting.value?.release();
       const third = await lease(other.client, 'c').acquire();
       await third.release();
+    }));
+});
+
+describe('a mistake in the arguments', () => {
+  it('of a multi or a wait is reported', (t) =>
+    story(1, async (cluster) => {
+      const { client } = await cluster.connect('client');
+      const { mock } = t.mock.method(client.env.log, 'warn');
+      await client.multi([{ op: 'create', path: '/a', ephemeral: true } as never]);
+      await new DoubleBarrier(client, PATH, 1).enter({ timeoutMs: 5 } as never);
+      const warnings = mock.calls.map((call) => call.arguments[0]).join('\n');
+      assert.match(warnings, /^.*multi has no option ephemeral.*\n.*recipe has no option timeoutMs.*$/);
+    }));
+
+  it('of a lease or a service instance is refused before anything is written', () =>
+    story(1, async (cluster) => {
+      const { client } = await cluster.connect('client');
+      for (const terms of [{ owner: '' }, { owner: undefined }, { durationMs: '5000' }, { durationMs: 0 }])
+        assert.throws(() => new Lease(client, PATH, { owner: 'a', durationMs: 5000, ...terms } as never), {
+          code: 'BADARGUMENTS',
+        });
+      const instance = { id: 'a', address: 'host', port: '8080' as never };
+      await assert.rejects(new ServiceDiscovery(client, PATH).register('mail', instance), {
+        code: 'BADARGUMENTS',
+      });
+      assert.equal(await client.exists(PATH), null);
     }));
 });
