@@ -31,8 +31,8 @@ function splitLogDirs(setting: string, index: number): string[] {
 }
 
 /**
- * The default log directories of the broker `index`: `DATA/kafka` or `DATA/kafka-INDEX`. Version 0.1.0 split
- * that path at its commas, and data that it stored stays in those directories.
+ * The default log directories of the broker `index`: `DATA/kafka` or `DATA/kafka-INDEX`. Older data lies in
+ * the directories that result from splitting that path at its commas, and stays there.
  */
 export function defaultLogDirs(disk: Disk, directory: string, index: number): string[] {
   const inside = `${directory}/kafka${suffixOf(index)}`;

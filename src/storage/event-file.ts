@@ -175,7 +175,7 @@ export class EventFile {
     const { bytes, omitted } = await this.#inSlices(
       encodeEvents(events, this.#maxBytes * REWRITTEN_FRACTION),
     );
-    const droppedMs = gaps?.find(({ cause }) => cause === 'dropped')?.toMs ?? null;
+    const droppedMs = gaps.find(({ cause }) => cause === 'dropped')?.toMs ?? null;
     const droppedUntilMs = omitted === undefined ? droppedMs : Math.max(omitted.timeMs, droppedMs ?? 0);
     const temporary = `${this.#path}.tmp`;
     const removeTemporary = (): Promise<void> => {

@@ -7,7 +7,7 @@ const describe = ({ path, message }: Violation): string => `value${path} ${messa
 
 /**
  * Validates values. A wrong `format` is an error only if `isStrict`. Otherwise the first one is reported as a
- * warning, because producers that never had their formats checked must keep running.
+ * warning, because JSON Schema leaves that check optional, and many producers write such values.
  */
 export class ValueChecker {
   /** Ignores `format`. */

@@ -44,8 +44,8 @@ export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: 
 }
 
 /**
- * Describes the settings that Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` reject. Earlier releases
- * started with them, so they are errors only under `streamkeeper.kafka.version=4.3`.
+ * Describes the settings that Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` reject. A broker can
+ * run with them, so they are errors only under `streamkeeper.kafka.version=4.3`.
  */
 export function groupConflicts(config: BrokerValues, checked: Checked): string[] {
   const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);

@@ -1,6 +1,6 @@
 /** Runs the examples of the last release's manual on today's code. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mapConcurrently } from '../../../src/base/concurrency-limiter.ts';
 import { SOFTWARE_VERSION } from '../../../src/base/software-version.ts';
@@ -96,7 +96,9 @@ async function runPages({ workspace, checkout, hasChanged }: Release, isQuick: b
 }
 
 async function runOtherPages({ checkout, hasChanged }: Release, toolbox: Toolbox): Promise<string> {
-  const chosen = OTHER_PAGES.filter(([pages]) => pages.some(hasChanged) && !pages.some(isBroken));
+  // The other pages of a broken page's group still run.
+  for (const { page } of BROKEN_PAGES) writeFileSync(join(checkout, page), readManual(page, toolbox.root));
+  const chosen = OTHER_PAGES.filter(([pages]) => pages.some(hasChanged));
   for (const [, [program = '', ...args]] of chosen) {
     await run(process.execPath, [join(toolbox.root, 'dist', program), ...args], {
       env: { STREAMKEEPER_MANUAL: checkout },

@@ -105,7 +105,6 @@ const ZOOKEEPER_CLIENT = [
   'ZooKeeperError',
   'connectZooKeeper',
   'createProtected',
-  'deleteForSure',
   'deleteGuaranteed',
   'deleteQuota',
   'deleteSubtree',

@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -52,9 +51,6 @@ final class ServerCache {
   private static void removeIfUnused(Path build) throws IOException {
     try {
       if (isRecent(Files.getLastModifiedTime(build))) return;
-      // Jars of version 0.5 do not mark their build, but Node reads this file at each start.
-      Path script = build.resolve(Installation.SCRIPT);
-      if (Files.exists(script) && isRecent(Files.readAttributes(script, BasicFileAttributes.class).lastAccessTime())) return;
       // Renamed first, so that no JVM finds a part of the files.
       Path removed = Files.createTempDirectory(build.getParent(), "partial");
       try {

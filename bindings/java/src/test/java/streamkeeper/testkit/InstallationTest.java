@@ -46,17 +46,13 @@ class InstallationTest {
     try (var jar = new JarFile(file.toFile())) {
       Path current = ServerCache.install(jar, "a".repeat(16), environment);
       Path recent = ServerCache.install(jar, "b".repeat(16), environment);
-      Path onlyRead = ServerCache.install(jar, "c".repeat(16), environment);
       Path unused = ServerCache.install(jar, "d".repeat(16), environment);
       Path interrupted = Files.createDirectory(current.resolveSibling("partial1"));
       Path foreign = Files.createDirectory(current.resolveSibling("notes"));
-      for (Path each : List.of(current, onlyRead, unused, interrupted, foreign)) Files.setLastModifiedTime(each, LAST_MONTH);
-      for (Path each : List.of(current, recent, unused)) {
-        Files.setAttribute(each.resolve(Installation.SCRIPT), "lastAccessTime", LAST_MONTH);
-      }
+      for (Path each : List.of(current, unused, interrupted, foreign)) Files.setLastModifiedTime(each, LAST_MONTH);
       ServerCache.install(jar, "a".repeat(16), environment);
       try (var left = Files.list(current.getParent())) {
-        assertEquals(List.of(current, recent, onlyRead, foreign), left.sorted().toList());
+        assertEquals(List.of(current, recent, foreign), left.sorted().toList());
       }
     }
   }
