@@ -128,10 +128,14 @@ export function leaderFailures(
  * Any set of machines loses power at the same moment: all of them, or a random half. A run uses half of its faults, so there
  * are several copies.
  */
-export function jointPowerLosses(servers: readonly AnyServer[]): Fault[] {
+export function jointPowerLosses(sim: Simulation, servers: readonly AnyServer[]): Fault[] {
+  let nextMs = 0;
   const fault: Fault = {
     name: 'power loss of several',
     strike(random) {
+      if (sim.nowMs < nextMs) return undefined;
+      // The servers need time to return and acknowledge writes, or there would be nothing to lose.
+      nextMs = sim.nowMs + random.between(0, 20_000);
       const share = random.chance(0.5) ? 1 : 0.5;
       return rackPowerLosses(servers.filter(() => random.chance(share))).strike(random);
     },

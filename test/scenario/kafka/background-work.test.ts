@@ -22,8 +22,11 @@ import {
 const HISTORY = 'history';
 const WEEK_MS = 7 * 24 * 3_600_000;
 const TIMEOUT_MS = 30_000;
-/** A new topic needs a few fsyncs. It may follow a command that rewrites the checkpoints of both directories, which takes 16. */
-const LIMIT_MS = 30 * SYNC_MS;
+/**
+ * A new topic needs a few fsyncs, and its first record three more, each behind a background one. It may follow a command that
+ * rewrites the checkpoints of both directories, which takes 16.
+ */
+const LIMIT_MS = 37 * SYNC_MS;
 /** Work has ended when its files have been left alone for longer than any delay in {@link SETTINGS}. */
 const QUIET_MS = 1500;
 const SETTINGS = {
@@ -86,6 +89,8 @@ class Bed {
     await this.cluster.createTopic(
       HISTORY,
       this.partitions.map(() => [broker]),
+      // Otherwise the writes would wait for the flushes, which then are no background work.
+      { 'flush.messages': '9223372036854775807' },
     );
     await this.until(() => this.hasLeaders(broker));
   }
@@ -259,7 +264,7 @@ function costOf(prepare: (typeof WORK)[string], size: Size): Promise<Cost> {
   const run = async (cluster: ClusterSimulation): Promise<Cost> => {
     await bed.start();
     for (const broker of [1, 2]) {
-      await cluster.createTopic(`flushed-on-${broker}`, [[broker]], { 'flush.messages': '1' });
+      await cluster.createTopic(`flushed-on-${broker}`, [[broker]]);
       await bed.write(broker, `flushed-on-${broker}`);
     }
     const work = await prepare(bed);

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { append, TOPIC } from '../../support/kafka/broker-simulation.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { testBatch } from '../../support/kafka/log-batches.ts';
-import { DescribeConfigs, IncrementalAlterConfigs } from '../../support/kafka/pairs.ts';
+import { DescribeConfigs, IncrementalAlterConfigs, Produce } from '../../support/kafka/pairs.ts';
 import { fetchFrom } from '../../support/kafka/quota-load.ts';
 import type { RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
 
@@ -62,6 +62,34 @@ describe('a broker with default settings', () => {
       });
     });
   }
+
+  it('creates a topic without waiting for the flushes of all other partitions', async () => {
+    await withSlowDisk(20, async (cluster, client) => {
+      const indexes = Array.from({ length: 200 }, (_, index) => index);
+      await cluster.createTopic(
+        'wide',
+        indexes.map(() => [1]),
+      );
+      await cluster.sim.advance(10_000);
+      const partitionData = indexes.map((index) => ({ index, records: testBatch() }));
+      const beganMs = cluster.sim.nowMs;
+      const written = client.call(Produce, 9, {
+        acks: -1,
+        timeoutMs: 60_000,
+        topicData: [{ name: 'wide', partitionData }],
+      });
+      await cluster.createTopic('new', [[1]]);
+      const isLed = () =>
+        [...(cluster.brokers.get(1)?.replicas?.allPartitions() ?? [])].some(
+          ({ key, isLeader }) => key === 'new-0' && isLeader,
+        );
+      await cluster.until('it has a leader', async () => isLed());
+      const createdMs = cluster.sim.nowMs - beganMs;
+      await written;
+      const writtenMs = cluster.sim.nowMs - beganMs;
+      assert.ok(createdMs < writtenMs / 5, `created after ${createdMs} ms, written after ${writtenMs} ms`);
+    });
+  });
 
   it('serves metadata and reads while sends wait for slow fsyncs, and shows no record before it is on disk', async () => {
     await withSlowDisk(2000, async (cluster, client) => {

@@ -80,7 +80,7 @@ class Cluster extends ClusterSimulation {
 
   /** The backup has all brokers in the ISR. Broker 1, its leader, gets 2 records, and the others get 5. */
   async backUpAndLoseLeader() {
-    await this.createTopic('ledger', [[1, 2, 3]]);
+    await this.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '1' });
     await this.send(2);
     const restore = this.backUp();
     await this.stop(1);

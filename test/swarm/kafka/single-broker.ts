@@ -127,7 +127,7 @@ class SingleBrokerRun implements SystemRun {
     this.reader = this.readerOf('checker', this.admin);
     this.faults = [
       ...this.drawFaults(),
-      ...(hasJointPowerLosses ? jointPowerLosses([this.zookeeper, this.broker]) : []),
+      ...(hasJointPowerLosses ? jointPowerLosses(sim, [this.zookeeper, this.broker]) : []),
     ];
     this.phases = new LogPhases(sim.random);
     this.description = `1 broker (${this.durability}), ${partitions} partitions, ${producers} producers, ${members} members${this.phases.description}`;

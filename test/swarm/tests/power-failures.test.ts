@@ -20,17 +20,23 @@ const LOSSES = [
   'former members commit nothing',
 ];
 
+/** Any change of timing changes what a seed does, so each system has several that lost data when they were chosen. */
 describe('power failures of any set of hosts', () => {
-  for (const [system, withApacheDefaults, seed] of [
-    [singleBrokerLosingPower(), singleBrokerLosingPower(APACHE_DURABILITY), 5],
-    [clusterLosingPower(), clusterLosingPower({ settings: APACHE_DURABILITY }), 1],
+  for (const [system, withApacheDefaults, seeds] of [
+    [singleBrokerLosingPower(), singleBrokerLosingPower(APACHE_DURABILITY), [1, 2, 5, 6]],
+    [clusterLosingPower(), clusterLosingPower({ settings: APACHE_DURABILITY }), [1, 7, 8]],
   ] as const) {
-    it(`lose acknowledged data with Apache's defaults, and none with ours, in seed ${seed} of ${system.name}`, async () => {
-      const options = { seed, steps: 2500 };
-      const broken = (await runSeed(withApacheDefaults, options)).failure?.invariant ?? 'nothing';
-      assert.ok(LOSSES.includes(broken), `broken: ${broken}`);
-      const { failure } = await runSeed(system, options);
-      assert.equal(failure, undefined, failure?.text);
+    it(`lose acknowledged data in ${system.name} with Apache's defaults, and none with ours`, async () => {
+      for (const seed of seeds) {
+        const options = { seed, steps: 2500 };
+        const lost = (await runSeed(withApacheDefaults, options)).failure;
+        if (lost === undefined) continue;
+        assert.ok(LOSSES.includes(lost.invariant), lost.text);
+        const { failure } = await runSeed(system, options);
+        assert.equal(failure, undefined, failure?.text);
+        return;
+      }
+      assert.fail(`none of the seeds ${seeds} loses data with Apache's defaults`);
     });
   }
 });

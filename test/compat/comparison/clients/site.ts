@@ -1,5 +1,6 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
+import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import {
   OffsetCommitRequest,
@@ -30,6 +31,7 @@ const messageValue = (number: number): string => `<message ${number}>`;
 const VALUES = /<message \d+>/g;
 
 const SETTINGS = {
+  ...APACHE_DURABILITY,
   'auto.create.topics.enable': 'false',
   'group.initial.rebalance.delay.ms': '0',
   'log.cleaner.enable': 'false',

@@ -1,4 +1,5 @@
 import type { Env } from '../../../../src/env/env.ts';
+import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import { ClusterSimulation, type Servers } from '../../../support/kafka/cluster-simulation.ts';
 import { CLUSTERS, DIRECTORIES, type DiskCell, VOLUMES, type VolumeKind } from './conditions.ts';
 import { LimitedVolume } from './limited-volume.ts';
@@ -17,6 +18,7 @@ export class Site {
     for (const id of limited) this.volumes.set(id, shared ?? createVolume(VOLUMES[cell.volume]));
     const minIsr = String(Math.min(2, ids.length));
     const settings = {
+      ...APACHE_DURABILITY,
       'log.dirs': logDirs,
       ...(cell.freed === 'by compaction' && { 'log.cleaner.backoff.ms': '1000' }),
       'min.insync.replicas': minIsr,

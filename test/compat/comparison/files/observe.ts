@@ -1,3 +1,4 @@
+import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../../support/kafka/lose-log.ts';
 import { ignoreKilledProcesses } from '../../../swarm/run-seed.ts';
@@ -35,6 +36,7 @@ export type Observed = {
 /** Longer than the intervals of the checkpoints and of the check for deleted files. */
 const ROUND_MS = 5500;
 const SETTINGS = {
+  ...APACHE_DURABILITY,
   'log.initial.task.delay.ms': '0',
   'log.flush.offset.checkpoint.interval.ms': '5000',
   'log.flush.start.offset.checkpoint.interval.ms': '5000',

@@ -6,6 +6,7 @@ import { FileSystemError } from '../../../../src/env/memory/file-system-error.ts
 import { MemoryDisk } from '../../../../src/env/memory/memory-disk.ts';
 import { createNodeEnv } from '../../../../src/env/node/create-node-env.ts';
 import type * as Handlers from '../../../../src/kafka/api/common/handler.ts';
+import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import type { Broker } from '../../../../src/kafka/server/broker.ts';
 import { overriding } from '../../../../src/testkit/faults/overriding.ts';
@@ -71,6 +72,7 @@ export class Site {
     );
     for (const id of [1, 2, FIRST_LEADER]) {
       const given = Object.entries({
+        ...APACHE_DURABILITY,
         'broker.id': String(id),
         listeners: 'PLAINTEXT://127.0.0.1:0',
         'log.dirs': '/kafka',

@@ -58,7 +58,7 @@ export function clusterFaults(parts: {
   return [
     processKills(brokers),
     ...machines,
-    ...(parts.hasJointPowerLosses ? jointPowerLosses([...brokers, ...zooKeepers]) : []),
+    ...(parts.hasJointPowerLosses ? jointPowerLosses(sim, [...brokers, ...zooKeepers]) : []),
     restarts(sim, brokers),
     logDirFailures(brokers, parts.brokers.logDirs),
     chosenBrokerFailures(sim, { name: 'controller falls', choose: controller }, falls),
