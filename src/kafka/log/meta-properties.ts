@@ -69,6 +69,17 @@ export function readMetaProperties(disk: Disk, logDir: string): MetaProperties |
   };
 }
 
+/** Whether a log directory that has its `meta.properties` is on a case-insensitive file system. */
+export function ignoresCase(disk: Disk, logDir: string): boolean {
+  try {
+    return disk.stat(`${logDir}/META.PROPERTIES`) !== undefined;
+  } catch (error) {
+    // The broker reports a failed directory when it uses it.
+    if (isDiskError(error)) return false;
+    throw error;
+  }
+}
+
 export function writeMetaProperties(
   disk: Disk,
   clock: Clock,

@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, refused } from '../../../support/kafka/log-env.ts';
+import { CreateTopics } from '../../../support/kafka/pairs.ts';
 
 const LOWER = { topic: 'orders', partition: 0 };
 const UPPER = { topic: 'Orders', partition: 0 };
@@ -55,3 +58,25 @@ describe('topics whose names differ only in case, on a case-insensitive disk', (
       assert.deepEqual(manager.offlineLogDirs, []);
     }));
 });
+
+for (const isCaseInsensitive of [true, false])
+  it(`${isCaseInsensitive ? 'refuses' : 'creates'} a topic that differs only in case, as the disk requires`, () => {
+    const cluster = new ClusterSimulation(1);
+    cluster.host(1).disk.isCaseInsensitive = isCaseInsensitive;
+    return cluster.run(1, async () => {
+      const topics = ['orders', 'Orders'].map((name) => ({
+        name,
+        numPartitions: 1,
+        replicationFactor: 1,
+        assignments: [],
+        configs: [],
+      }));
+      const results = (await cluster.askController(CreateTopics, 5, { topics, timeoutMs: 5000 })).topics;
+      const second = isCaseInsensitive ? ErrorCode.INVALID_TOPIC_EXCEPTION : ErrorCode.NONE;
+      assert.deepEqual(
+        results.map(({ errorCode }) => errorCode),
+        [ErrorCode.NONE, second],
+      );
+      if (isCaseInsensitive) assert.match(results[1]?.errorMessage ?? '', /orders. .* ignores case/);
+    });
+  });
