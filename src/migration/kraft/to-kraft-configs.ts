@@ -11,10 +11,11 @@ import { groupBounds, heartbeatKinds } from '../../kafka/config/group-rules.ts';
 import { KAFKA_VERSION_KEY } from '../../kafka/config/kafka4-rules.ts';
 import { listOf } from '../../kafka/config/listeners.ts';
 import { decodePassword } from '../../kafka/config/password-encoder.ts';
+import { shareGroupStateTopic } from '../../wire/kafka/topic-name.ts';
 import type { ClusterState, Config } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
 import { isRemovedInKafka4 } from '../settings/apache-keys.ts';
-import { dynamicLayers, shareStateSettings } from '../settings/effective-settings.ts';
+import { defaultOf, dynamicLayers, merged, shareStateSettings } from '../settings/effective-settings.ts';
 import { fitToDynamicConfigs } from '../settings/reconfiguration-rules.ts';
 import { checkBootstrap } from './bootstrap.ts';
 import {
@@ -104,6 +105,7 @@ export function toKraftProperties(
   }
   properties.set('metadata.log.dir', broker.metadataLogDir);
   keepBehavior(subject, broker.properties, properties, findings);
+  findings.push(...endedDefaults(subject, broker.properties, state));
   for (const [key, value] of shareStateSettings(broker.properties, state)) {
     if (value === (properties.get(key) ?? DEFS[key]?.defaultText)) continue;
     properties.set(key, value);
@@ -196,22 +198,23 @@ function keepBehavior(
     properties.set(futureLimit, MAX_LONG);
     findings.push(note(subject, `${futureLimit} stays unlimited; the default of Apache Kafka 4 is one hour`));
   }
-  if (old.get('streamkeeper.allow.missing.logs')?.trim().toLowerCase() !== 'true')
+  const flushInterval = 'log.flush.interval.messages';
+  if (!properties.has(flushInterval)) {
+    properties.set(flushInterval, '1');
+    const remedy =
+      'Apache Kafka is much slower with it. Remove the line to let the operating system decide when to flush';
     findings.push(
       note(
         subject,
-        'the check for missing disks ends: on an empty, formatted log directory, partitions start empty',
+        `${flushInterval} stays 1, so that records are on disk before they are acknowledged`,
+        remedy,
       ),
     );
+  }
   const protocols = properties.get('group.coordinator.rebalance.protocols');
   if (protocols !== undefined) {
     const accepted = new Set(['classic', ...listOf(protocols).filter((protocol) => protocol !== 'unknown')]);
     properties.set('group.coordinator.rebalance.protocols', [...accepted].join());
-  }
-  const shareStart = old.get('streamkeeper.share.auto.offset.reset')?.trim() ?? 'latest';
-  if (shareStart !== 'latest') {
-    const message = `share groups will start new partitions at the latest offset instead of ${shareStart}`;
-    findings.push(warning(subject, message, 'Set share.auto.offset.reset for each share group'));
   }
   if ([...properties.keys()].some((key) => /sasl\.oauthbearer\.\w+\.endpoint\.url$/.test(key))) {
     const remedy = 'List them in -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls in KAFKA_OPTS';
@@ -219,6 +222,40 @@ function keepBehavior(
       warning(subject, 'Apache Kafka 4 refuses OAuth endpoint URLs that are not allowed explicitly', remedy),
     );
   }
+}
+
+/** Reports the defaults that no setting of Apache Kafka's brokers can keep. */
+function endedDefaults(subject: string, file: Config, state: ClusterState): Finding[] {
+  const { all } = dynamicLayers('zookeeper', state, -1);
+  const given = merged(file, all);
+  const text = (key: string) => (given.get(key) ?? defaultOf('zookeeper', key))?.trim().toLowerCase();
+  const findings: Finding[] = [];
+  if (state.brokers.length >= 3 && !given.has('min.insync.replicas')) {
+    const message =
+      'topics keep their min.insync.replicas, but new ones with three or more replicas get 1 instead of 2';
+    findings.push(warning(subject, message, 'Set it when you create a topic'));
+  }
+  const shareStart = text('streamkeeper.share.auto.offset.reset');
+  const shareDefaults = [
+    ...(shareStart === 'latest' ? [] : [`share.auto.offset.reset=${shareStart}`]),
+    'share.isolation.level=read_committed',
+  ];
+  const hasShareGroups = state.topics.some(({ name }) => name === shareGroupStateTopic);
+  findings.push(
+    (hasShareGroups ? warning : note)(
+      subject,
+      'share groups without their own settings will start new partitions at the latest offset, and get aborted records',
+      `Set ${shareDefaults.join(' and ')} for each share group`,
+    ),
+  );
+  if (text('streamkeeper.allow.missing.logs') !== 'true')
+    findings.push(
+      note(
+        subject,
+        'the check for missing disks ends: on an empty, formatted log directory, partitions start empty',
+      ),
+    );
+  return findings;
 }
 
 function translateAuthorizer(subject: string, properties: Map<string, string>, findings: Finding[]): void {

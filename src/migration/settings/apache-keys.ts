@@ -1,5 +1,6 @@
 /** How the configuration keys of Apache Kafka 4.3 differ from Streamkeeper's, which are those of 3.9. */
 
+import { APACHE_DURABILITY } from '../../kafka/config/apache-defaults.ts';
 import { LISTENER_LISTS } from '../../kafka/config/controller-listeners.ts';
 import { REMOVED_TOPIC_KEYS } from '../../kafka/config/kafka4-rules.ts';
 import type { ClusterState } from '../model/cluster-state.ts';
@@ -32,6 +33,7 @@ export function isRemovedInKafka4(key: string): boolean {
 }
 
 export const KAFKA_4_DEFAULTS: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(APACHE_DURABILITY),
   ['group.consumer.assignors', 'uniform,range'],
   ['group.coordinator.append.linger.ms', '-1'],
   ['group.coordinator.rebalance.protocols', 'classic,consumer,streams'],

@@ -41,6 +41,7 @@ const EXPLAINED = [
   /segment\.bytes$/,
 ];
 const FUTURE_LIMIT = 'log.message.timestamp.after.max.ms';
+const FLUSH_INTERVAL = 'log.flush.interval.messages';
 const NO_OVERRIDES: Config = new Map();
 
 /** The settings of a broker, with the controllers' values for what they decide. */
@@ -90,7 +91,8 @@ export function compareSettings(
   const differences = [...found.values()];
   const findings = differences
     .filter(({ key }) => !EXPLAINED.some((pattern) => pattern.test(key)))
-    .filter(({ key }) => key !== FUTURE_LIMIT || after.mode === 'kraft')
+    // Streamkeeper's defaults for these refuse no record and lose none.
+    .filter(({ key }) => ![FUTURE_LIMIT, FLUSH_INTERVAL].includes(key) || after.mode === 'kraft')
     .map(({ subject, key, before, after }) =>
       warning(
         subject,

@@ -97,6 +97,32 @@ test('to-kraft refuses settings that Apache Kafka rejects whatever the file says
   assert.match(blockers({ 'group.share.max.share.sessions': '10' }), /share.sessions is at least/);
 });
 
+test('to-kraft keeps flushing every record unless another interval is set, and from-kraft does not warn of it', () => {
+  const key = 'log.flush.interval.messages';
+  const { file, report, findings } = toKraft({}, stateWith({}));
+  assert.equal(file.get(key), '1');
+  assert.match(told(findings, 'note'), /log.flush.interval.messages stays 1/);
+  assert.ok(!report.differences.some((difference) => difference.key === key));
+  assert.equal(toKraft({ [key]: '500' }, stateWith({})).file.get(key), '500');
+  const back = fromKraft({ 1: BROKER, 9: CONTROLLER });
+  assert.equal(back.report.differences.find((difference) => difference.key === key)?.after, '1');
+  assert.doesNotMatch(told(back.findings, 'warning'), /flush/);
+});
+
+test('to-kraft says which defaults end, with a warning where the cluster relies on them', () => {
+  const state = { ...stateWith({}), brokers: [1] };
+  const alone = toKraft({}, state).findings;
+  assert.match(told(alone, 'note'), /share groups .* latest offset.*missing disks/s);
+  assert.doesNotMatch(told(alone, 'warning'), /share groups|min.insync/);
+  const topics = state.topics.slice(0, 1).map((topic) => ({ ...topic, name: '__share_group_state' }));
+  const larger = { ...state, brokers: [1, 2, 3], topics };
+  assert.match(told(toKraft({}, larger).findings, 'warning'), /get 1 instead of 2.*share groups/s);
+  assert.doesNotMatch(
+    told(toKraft({ 'min.insync.replicas': '2' }, larger).findings, 'warning'),
+    /min.insync/,
+  );
+});
+
 test('to-kraft writes the derived settings of the share state topic', () => {
   const { file, report } = toKraft(
     { 'offsets.topic.replication.factor': '1', 'offsets.topic.num.partitions': '5' },
