@@ -6,7 +6,9 @@ import { describe, it } from 'node:test';
 import { expandHome, expandLogDirs } from '../../../src/cli/common/home-paths.ts';
 import { loadZooCfg } from '../../../src/cli/common/load-zoo-cfg.ts';
 import { refuseNewSampleDirectory } from '../../../src/cli/process/temporary-data.ts';
+import { nodesOf } from '../../../src/cli/subcommands/migrate-sources.ts';
 import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
+import { replaceFile } from '../../../src/storage/replace-file.ts';
 import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { imageSample } from '../../../tools/image/samples.ts';
 import { putFile, recordingEnv } from '../../support/kafka/log-bed.ts';
@@ -42,6 +44,14 @@ describe("the broker's sample", () => {
   it('listens on loopback, and keeps its data in the home directory', () => {
     const logDirs = '~/streamkeeper-data/kafka-logs';
     assert.deepEqual(broker(text), { hosts: ['127.0.0.1', '127.0.0.1'], logDirs, warnings: [] });
+  });
+
+  it('keeps its address and its directory in a conversion for Apache Kafka', () => {
+    const env = recordingEnv();
+    replaceFile(env.disk, '/server.properties', Buffer.from(text));
+    const [node] = nodesOf(env, 'to-kraft', { config: ['/server.properties'] });
+    assert.equal(node?.properties.get('listeners'), 'PLAINTEXT://127.0.0.1:9092');
+    assert.deepEqual(node?.logDirs, [join(homedir(), 'streamkeeper-data/kafka-logs')]);
   });
 
   for (const [line, ...hosts] of [
@@ -138,10 +148,7 @@ describe('the first start from the samples after an upgrade from 0.12.0', () => 
       putFile(disk, `/tmp/${name}/${apacheFile}`);
       start();
       putFile(disk, `/tmp/${name}/${ownFile}`);
-      assert.throws(
-        start,
-        new RegExp(`move /tmp/${name} to that path. To start empty, create that directory`),
-      );
+      assert.throws(start, new RegExp(`move /tmp/${name} into it. To start empty, create .*${name}$`));
       start(`/var/streamkeeper-data/${name}`);
       disk.makeDirectory(directory);
       start();
