@@ -102,8 +102,35 @@ async function checkThreeHosts(first: Host, second: Host, third: Host): Promise<
   }
 }
 
+/** A reader who only adds the hosts and the ids to the samples. */
+async function checkSamples(members: readonly Host[]): Promise<void> {
+  const servers = members.map(({ address }, at) => `server.${at + 1}=${address}:2888:3888`).join('\n');
+  const connect = members.map(({ address }) => `${address}:2181`).join();
+  for (const [at, host] of members.entries())
+    await host.bash(`mkdir -p ~/kafka ~/streamkeeper-data/zookeeper ~/streamkeeper-data/kafka-logs
+      tar -xzf ${TOP}.tgz -C ~/kafka --strip-components=1
+      cd ~/kafka
+      cp conf/zoo_sample.cfg conf/zoo.cfg
+      echo '${servers}' >> conf/zoo.cfg
+      echo ${at + 1} > ~/streamkeeper-data/zookeeper/myid
+      sed -i 's/^broker.id=.*/broker.id=${at + 1}/; s/localhost:2181/${connect}/' config/server.properties
+      bin/zkServer.sh start`);
+  for (const host of members)
+    await host.bash('cd ~/kafka; bin/kafka-server-start.sh -daemon config/server.properties');
+  const [first, second] = members;
+  assert.ok(first !== undefined && second !== undefined);
+  const tool = (name: string): string =>
+    `~/kafka/bin/${name}.sh --bootstrap-server ${second.address}:9092 --topic orders`;
+  const consumed = await first.bash(`${tool('kafka-topics')} --create --replica-assignment 3:1:2
+    echo hello | ${tool('kafka-console-producer')}
+    ${tool('kafka-console-consumer')} --partition 0 --from-beginning --max-messages 1 --timeout-ms 60000`);
+  assert.match(consumed, /hello\n$/);
+  for (const host of members) host.kill();
+}
+
 const hosts = new Hosts(new PrivateNetwork(machineNamespaces, false), root, dirname(archive));
 checkEntries();
 await checkOneHost(await hosts.add(4));
 await checkThreeHosts(await hosts.add(1), await hosts.add(2), await hosts.add(3));
+await checkSamples([await hosts.add(5), await hosts.add(6), await hosts.add(7)]);
 process.exit(0);
