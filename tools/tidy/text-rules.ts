@@ -9,7 +9,6 @@ const LONG_FILES: ReadonlyMap<string, string> = new Map([
     'src/kafka/log/segment/segment.ts',
     'its methods keep the private state of one file and three indexes consistent',
   ],
-  ['src/kafka/log/unified-log.ts', 'it is the whole interface of a log, and delegates the work'],
 ]);
 
 interface Rule {

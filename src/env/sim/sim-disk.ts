@@ -44,6 +44,8 @@ export interface DiskFaults {
   readonly brokenDirectories: Set<string>;
   /** Mount points of devices that are gone: every call at or below one fails with EIO, including close and unlock. */
   readonly failedDevices: Set<string>;
+  /** Mount points of devices that fail every read of a file with EIO, but still take writes. */
+  readonly unreadableDevices: Set<string>;
   /** While set, opening a file fails with EMFILE. */
   outOfDescriptors: boolean;
   /**
@@ -103,6 +105,7 @@ export class SimDisk {
     broken: false,
     brokenDirectories: new Set(),
     failedDevices: new Set(),
+    unreadableDevices: new Set(),
     outOfDescriptors: false,
     unwritable: new Map(),
   };
@@ -341,10 +344,12 @@ export class SimDisk {
 
   /** Throws EIO for a path on a failed device. */
   checkDevice(path: string): void {
-    for (const mount of this.faults.failedDevices) {
-      if (`${canonical(path)}/`.startsWith(`${canonical(mount)}/`))
-        throw new FileSystemError('EIO', `the device of ${path} has failed`);
-    }
+    if (isOnAny(this.faults.failedDevices, path))
+      throw new FileSystemError('EIO', `the device of ${path} has failed`);
+  }
+
+  isReadable(path: string, file: SimFile, position: number, length: number): boolean {
+    return file.isReadable(position, length) && !isOnAny(this.faults.unreadableDevices, path);
   }
 
   isBroken(path: string): boolean {
@@ -366,4 +371,9 @@ export class SimDisk {
   usedBytes(): number {
     return this.tree.totalBytes((file) => file.size);
   }
+}
+
+function isOnAny(mounts: ReadonlySet<string>, path: string): boolean {
+  for (const mount of mounts) if (`${canonical(path)}/`.startsWith(`${canonical(mount)}/`)) return true;
+  return false;
 }

@@ -11,8 +11,6 @@ export interface LoadedChunk {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
-  /** Reports that the batch at `offset` in `records` is damaged. */
-  readonly reportDamage?: (offset: number, reason: string) => void;
 }
 
 /**

@@ -59,7 +59,7 @@ export class ReplicaEnds implements ReplicaEndsPort {
     );
   }
 
-  /** The log start offsets of the replicas that respond, and are not known to lack segments. */
+  /** The log start offsets of the replicas that respond, and are not known to be damaged or to lack segments. */
   async startsOf(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<number[][]> {
     const results = await this.ask(queries, timeoutMs, withListOffsets(listReplicaStarts));
     return results.map((starts) => starts.map(({ offset }) => offset).filter((offset) => offset >= 0));

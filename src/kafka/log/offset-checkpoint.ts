@@ -40,6 +40,8 @@ const FORMAT: CheckpointFormat<PartitionOffset> = {
 export class OffsetCheckpoint {
   private readonly file: CheckpointFile<PartitionOffset>;
   private readonly writes: CoalescedTask;
+  /** The entries of logs that could not be loaded, by `topic-partition`. They stay in the file for the next start. */
+  readonly kept: Map<string, PartitionOffset> = new Map();
 
   /** `offsets` returns the current values. */
   constructor(
@@ -52,7 +54,8 @@ export class OffsetCheckpoint {
     let writtenMs: number | undefined;
     this.writes = new CoalescedTask(async () => {
       if (beforeReplace !== undefined && writtenMs !== undefined) await beforeReplace(path, writtenMs);
-      await this.file.write(offsets());
+      // Of two entries for a partition, the later one counts.
+      await this.file.write([...this.kept.values(), ...offsets()]);
       writtenMs = clock.nowMs();
     });
   }

@@ -1,11 +1,11 @@
 import type { Env } from '../../env/env.ts';
 import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { asideDirectoryName } from './common/directory-names.ts';
-import { storageError } from './common/log-error.ts';
+import { describeDiskError, isFailedRead, storageError } from './common/log-error.ts';
 import type { LogDirectory, UnreadableLog } from './log-directory.ts';
 
 /**
- * Logs that failed to load for a reason other than a disk error. They are left untouched for an operator to
+ * Logs that failed to load because of their contents or an unreadable block. They are left untouched for an operator to
  * repair. Their partitions are offline on this broker, and no new log is created for them.
  */
 export class UnreadableLogs {
@@ -20,7 +20,10 @@ export class UnreadableLogs {
     const { topicPartition, directory, isFuture, error } = log;
     if (!isFuture) this.logs.set(topicPartitionKey(topicPartition), log);
     const fate = isFuture ? 'the future replica is abandoned' : 'the partition is offline on this broker';
-    this.env.log.error(`Cannot load the log in ${directory}, which is left unchanged: ${fate}`, { error });
+    const remedy = isFailedRead(error) ? `. ${describeDiskError(error)}` : '';
+    this.env.log.error(`Cannot load the log in ${directory}, which is left unchanged: ${fate}${remedy}`, {
+      error,
+    });
   }
 
   has(key: string): boolean {

@@ -1,14 +1,17 @@
+import type { BufferLender } from '../log/common/file-io.ts';
 import type { FileSlice } from '../log/common/file-slices.ts';
 import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 
 const KIB = 1024;
 /** Chunks kept for reuse. Allocating for each response would keep the garbage collector busy. */
 const MAX_SPARE_CHUNKS = 8;
+/** The smallest buffer in which records are verified. */
+const MIN_LENT_BYTES = 4 * KIB;
 /** How much more a follower's response may hold of the logs' tails. It would otherwise read them from their files again. */
 const CACHED_FACTOR = 4;
 
 /** Memory for the unsent responses of all connections. */
-export class ResponseMemoryPool {
+export class ResponseMemoryPool implements BufferLender {
   /** Maximum bytes that one response may hold in memory: about what a socket accepts at once. */
   readonly responseBytes: number;
   /** Size of the chunks in which a larger response is read. */
@@ -36,6 +39,10 @@ export class ResponseMemoryPool {
     return this.takenBytes;
   }
 
+  get freeBytes(): number {
+    return this.limitBytes - this.takenBytes;
+  }
+
   take(bytes: number): boolean {
     if (this.takenBytes + bytes > this.limitBytes) return false;
     this.takenBytes += bytes;
@@ -55,6 +62,18 @@ export class ResponseMemoryPool {
   /** Recycles a chunk that no socket or read uses any more. */
   recycleChunk(chunk: Buffer): void {
     if (this.spare.length < MAX_SPARE_CHUNKS) this.spare.push(chunk);
+  }
+
+  /** Lends a chunk for one read, or an uncounted small one if the pool is exhausted. */
+  lend(): Buffer {
+    const chunk = this.chunkBytes > MIN_LENT_BYTES ? this.takeChunk() : undefined;
+    return chunk ?? Buffer.allocUnsafeSlow(Math.max(this.minChunkBytes, MIN_LENT_BYTES));
+  }
+
+  takeBack(buffer: Buffer): void {
+    if (buffer.length <= Math.max(this.minChunkBytes, MIN_LENT_BYTES)) return;
+    this.release(buffer.length);
+    this.recycleChunk(buffer);
   }
 }
 
@@ -88,6 +107,21 @@ export class ResponseReservation implements ReadRoom {
 
   takeCached(bytes: number): boolean {
     return this.takeWithin(bytes, CACHED_FACTOR * this.budget.responseBytes);
+  }
+
+  /** Takes at most half of what is free, so that a few stalled clients do not exhaust the pool. */
+  takeUpTo(bytes: number): number {
+    const share = Math.min(bytes, Math.floor(this.budget.freeBytes / 2));
+    this.takeWithin(share, Number.POSITIVE_INFINITY);
+    return Math.max(share, Math.min(bytes, this.budget.minChunkBytes));
+  }
+
+  lend(): Buffer {
+    return this.budget.lend();
+  }
+
+  takeBack(buffer: Buffer): void {
+    this.budget.takeBack(buffer);
   }
 
   private takeWithin(bytes: number, limitBytes: number): boolean {

@@ -54,8 +54,10 @@ export interface FetchParams {
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
-  /** Old protocol versions get at most `maxBytes`, even if that truncates the first batch. */
+  /** Old protocol versions get nothing from a partition whose first batch exceeds its `maxBytes`. */
   readonly hardMaxBytes: boolean;
+  /** The records may need down-conversion, so they cannot stay in their files. */
+  readonly mayConvert?: boolean;
   /** The response's memory budget. Without one, everything is read into memory. */
   readonly room?: ReadRoom | undefined;
   /** Called when the fetch starts to wait, with a function that ends the wait. */
@@ -235,7 +237,10 @@ export class Fetch implements DelayedOperation {
   }
 
   private readAll(): PartitionFetched[] | Promise<PartitionFetched[]> {
-    return this.readFrom(0, this.params.maxBytes, !this.params.hardMaxBytes, []);
+    const { maxBytes, mayConvert, room } = this.params;
+    if (mayConvert !== true || room === undefined) return this.readFrom(0, maxBytes, true, []);
+    const askedBytes = this.requests.reduce((sum, request) => sum + request.maxBytes, 0);
+    return this.readFrom(0, room.takeUpTo(Math.max(0, Math.min(maxBytes, askedBytes))), true, []);
   }
 
   /**
@@ -314,7 +319,7 @@ export class Fetch implements DelayedOperation {
       const diverging = divergence(log, request);
       if (diverging !== undefined) return diverging;
       const maxBytes = Math.min(request.maxBytes, remainingBytes);
-      const { isolation, room, replicaId } = this.params;
+      const { isolation, room, mayConvert, replicaId } = this.params;
       // Tools that verify replicas send this id.
       const skipsHotTail = replicaId === DEBUGGING_REPLICA_ID;
       const options = {
@@ -322,7 +327,7 @@ export class Fetch implements DelayedOperation {
         maxBytes,
         isolation,
         minOneMessage,
-        room,
+        room: mayConvert === true ? undefined : room,
         skipsHotTail,
       };
       const read = this.read(log, options);
@@ -391,7 +396,7 @@ export class Fetch implements DelayedOperation {
       if (error !== ErrorCode.NONE) return failedFetch(refusalFor(error, request));
     }
     const omitsRecords =
-      (read.firstEntryIncomplete && !hardMaxBytes) || this.source.isThrottled(partition, replicaId);
+      (hardMaxBytes && read.bytes > request.maxBytes) || this.source.isThrottled(partition, replicaId);
     if (replicaId >= 0 && !omitsRecords) this.source.countSent(partition, read.bytes);
     return {
       error: ErrorCode.NONE,

@@ -5,7 +5,7 @@ import { ZERO_UUID } from '../../wire/kafka/schema/index.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { canHaveFuture } from '../log/common/directory-names.ts';
 import { DiskFullError } from '../log/common/disk-space.ts';
-import { isDamageError, LogError } from '../log/common/log-error.ts';
+import { LogError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { ReplicaQuota } from '../quota/replication-quota.ts';
@@ -253,12 +253,7 @@ export class LogDirMoves {
     // The log may have been truncated meanwhile.
     if (!isCurrent() || future.logEndOffset !== startOffset) return true;
     const records = Buffer.concat(read.chunks);
-    try {
-      appendReplicated(future, records, Number.MAX_SAFE_INTEGER);
-    } catch (error) {
-      if (isDamageError(error)) log.reportDamage(read, future.logEndOffset, error.message);
-      throw error;
-    }
+    appendReplicated(future, records, Number.MAX_SAFE_INTEGER);
     this.options.quota.record(records.length, this.env.clock.monotonicMs());
     follow(future, log);
     // A compacted log's end offset can lie beyond its last record.

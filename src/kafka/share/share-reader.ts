@@ -53,7 +53,7 @@ export class ShareReader {
       isolation,
       minOneMessage: limits.isFirst,
     });
-    const batches = read.firstEntryIncomplete ? [] : batchesOfRead(read, offset);
+    const batches = batchesOfRead(read, offset);
     const [first, last] = [batches[0], batches.at(-1)];
     if (first === undefined || last === undefined) {
       if (limits.isFirst) this.empty = { offset, end };

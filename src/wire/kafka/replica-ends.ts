@@ -110,7 +110,7 @@ export async function listReplicaEnds(
 
 /**
  * Returns the log start offsets of one broker's replicas by partition key. With `isFlexible`, the request has the tagged
- * field, to which our brokers respond with -1 for a log that lacks older segments.
+ * field, to which our brokers respond with -1 for a log that is damaged or lacks older segments.
  */
 export function listReplicaStarts(
   send: SendListOffsets,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { LogError } from '../../../src/kafka/log/common/log-error.ts';
+import { isDamageError, LogError } from '../../../src/kafka/log/common/log-error.ts';
 import type { UnifiedLog } from '../../../src/kafka/log/unified-log.ts';
 import type { GoldenCheck, GoldenFile } from '../../support/golden-checks/check.ts';
 import {
@@ -12,15 +12,20 @@ import {
 } from './kafka-log-archive.ts';
 import { checkCompacted, cleanedBetween, halfIndexed } from './kafka-log-cleaned.ts';
 import { checkLeft } from './kafka-log-left.ts';
-import {
-  type Damage,
-  describeRecord,
-  type ExpectedRecord,
-  normalize,
-  type Reader,
-  readAll,
-  untilDamage,
-} from './kafka-log-reading.ts';
+import { describeRecord, type ExpectedRecord, normalize, type Reader, readAll } from './kafka-log-reading.ts';
+
+/** Reads until the log reports damage, and stores the offset of that read. */
+function untilError(read: Reader, damage: { offset?: number }): Reader {
+  return async (startOffset, isolation) => {
+    try {
+      return await read(startOffset, isolation);
+    } catch (error) {
+      if (!isDamageError(error)) throw error;
+      damage.offset = startOffset;
+      return { bytes: 0, chunks: [], abortedTransactions: undefined };
+    }
+  };
+}
 
 async function checkTimes(log: UnifiedLog, expected: ExpectedPartition): Promise<void> {
   for (const { query, offset, timestamp, error } of expected.offsetsForTimes) {
@@ -84,29 +89,23 @@ async function checkRecords(
     const blocking: Reader = (startOffset, isolation) => log.read({ ...options, startOffset, isolation });
     const waiting: Reader = (startOffset, isolation) => log.readAsync({ ...options, startOffset, isolation });
     for (const read of [blocking, waiting]) {
-      const damage: Damage = {};
-      const all = await readAll(log.logStartOffset, 'high-watermark', untilDamage(read, damage));
+      const damage: { offset?: number } = {};
+      const all = await readAll(log.logStartOffset, 'high-watermark', untilError(read, damage));
       if (isCleaned) {
         checkCompacted(all.map(describeRecord), records);
         continue;
       }
       assert.deepEqual(all.map(describeRecord), records, `records by ${maxBytes} bytes`);
       if (isHalfIndexed) continue;
-      const committed = await readAll(log.logStartOffset, 'last-stable-offset', untilDamage(read, damage));
+      const committed = await readAll(log.logStartOffset, 'last-stable-offset', untilError(read, damage));
       assert.deepEqual(
         committed.map(({ record }) => record.offset),
         expected.committedOffsets,
         `committed by ${maxBytes} bytes`,
       );
-      // Old corruption is served unchanged, and the reader detects it.
-      const { batch } = damage;
-      assert.equal(batch !== undefined, expected.fetchError_read_uncommitted !== undefined, 'damage');
-      if (batch === undefined) continue;
-      const { endPosition } = expected;
-      assert.ok(
-        batch.baseOffset <= endPosition && batch.lastOffset >= endPosition,
-        `damage at ${endPosition}`,
-      );
+      // Apache serves old corruption unchanged, and its reader detects it. Here the log does, at the same offset.
+      const isDamaged = expected.fetchError_read_uncommitted !== undefined;
+      assert.equal(damage.offset, isDamaged ? expected.endPosition : undefined, 'damage');
     }
   }
 }

@@ -223,8 +223,8 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
       },
       {
         file: 'src/kafka/log/local/log-read.ts',
-        from: 'const first = firstHeader(log, buffer, position, restBytes);',
-        to: 'const first = headerAt(buffer, 0, restBytes); if (first === undefined) return undefined;',
+        from: 'const { sizeInBytes, lastOffset } = firstHeader(log, start, position, restBytes);',
+        to: 'const first = headerAt(start, 0, restBytes); if (first === undefined) return undefined; const { sizeInBytes, lastOffset } = first;',
       },
     ],
     simulation: {

@@ -158,32 +158,40 @@ describe('a group that is missing from the list', () => {
       assert.equal(await reasonForUnlistedGroups(cluster.admin()), undefined);
     }));
 
-  for (const [state, breakIt, cause] of [
-    ['damaged', damage, `broker 2 has not loaded __consumer_offsets-${partition}`],
-    ['offline', (cluster: DoctorCluster) => cluster.stop(2), `__consumer_offsets-${partition} has no leader`],
-  ] as const) {
-    it(`permits no deletion, and is noted by migrate verify, if its partition is ${state}`, () =>
-      withGroups(async (cluster) => {
-        await breakIt(cluster, `__consumer_offsets-${partition}`);
-        await cluster.sim.advance(1000);
-        const { env } = cluster.sim.host('operator');
-        const admin = cluster.admin();
-        assert.deepEqual(
-          (await admin.listGroups()).map(({ groupId }) => groupId),
-          ['shop'],
-        );
-
-        const context = subcommandContext(env, { bootstrapServer: 'broker-1:9092' }, ['shop']);
-        await assert.rejects(resetApplication(context), new RegExp(`owns ${CHANGELOG}, because ${cause}`));
-        assert.ok((await admin.listTopics()).has(CHANGELOG));
-
-        const surroundings = { env, admin, registryUrls: [], signal: context.signal };
-        assert.match(`${await reasonToKeep('connect-offsets', 'connect', surroundings)}`, new RegExp(cause));
-
-        const { unread } = await readCluster(admin);
-        assert.ok(
-          unread.some(({ section, reason }) => section === 'group offset' && reason.startsWith(cause)),
-        );
-      }));
+  async function expectNoDeletion(cluster: DoctorCluster, cause: RegExp): Promise<void> {
+    const { env } = cluster.sim.host('operator');
+    const admin = cluster.admin();
+    const context = subcommandContext(env, { bootstrapServer: 'broker-1:9092' }, ['shop']);
+    await assert.rejects(resetApplication(context), cause);
+    assert.ok((await admin.listTopics()).has(CHANGELOG));
+    const surroundings = { env, admin, registryUrls: [], signal: context.signal };
+    assert.match(`${await reasonToKeep('connect-offsets', 'connect', surroundings).catch(String)}`, cause);
   }
+
+  it('permits no deletion, and is noted by migrate verify, if its partition is offline', () =>
+    withGroups(async (cluster) => {
+      await cluster.stop(2);
+      await cluster.sim.advance(1000);
+      const cause = `__consumer_offsets-${partition} has no leader`;
+      assert.deepEqual(
+        (await cluster.admin().listGroups()).map(({ groupId }) => groupId),
+        ['shop'],
+      );
+      await expectNoDeletion(cluster, new RegExp(`because ${cause}`));
+      const { unread } = await readCluster(cluster.admin());
+      assert.ok(unread.some(({ section, reason }) => section === 'group offset' && reason.startsWith(cause)));
+    }));
+
+  it('fails the list of its broker at once, and permits no deletion, if its partition is damaged', () =>
+    withGroups(async (cluster) => {
+      await damage(cluster, `__consumer_offsets-${partition}`);
+      const cause = /broker 2 could not load a partition of __consumer_offsets/;
+      const startMs = cluster.sim.nowMs;
+      const lists = await cluster.admin().listGroups().settled();
+      assert.ok(cluster.sim.nowMs - startMs < 1000);
+      assert.match(String(lists.get(2)), cause);
+      assert.match(JSON.stringify(lists.get(1)), /"shop"/);
+      assert.match(`${await reasonForUnlistedGroups(cluster.admin())}`, /broker 2 has not loaded/);
+      await expectNoDeletion(cluster, cause);
+    }));
 });

@@ -79,11 +79,12 @@ const problem = (id: number, topic: string) =>
 const isrOf = async ({ cluster, site }: Story) => (await cluster.partitions(site.topic))[0]?.isr.toSorted();
 
 describe('a damaged leader', () => {
-  it('serves the records before the damage, reports it once, and serves all after it is fetched again', () =>
-    story('orders', [1, 2, 3], async ({ site, damage, fetchAgain, doctor, logged }) => {
+  it('reports it once, hands over, and serves all after it is fetched again', () =>
+    story('orders', [1, 2, 3], async ({ cluster, site, damage, fetchAgain, doctor, logged }) => {
       await damage(1, 'length');
       assert.deepEqual(await doctor(), []);
-      assert.equal(await site.countUnreadable(), RECORDS - DAMAGED_OFFSET);
+      assert.equal(await site.countUnreadable(), 0);
+      assert.equal((await cluster.partitions('orders'))[0]?.leader, 2);
       await site.write();
       assert.deepEqual([site.failedWrites, await doctor()], [0, [problem(1, 'orders')]]);
       const lines = logged(/is damaged at offset 2/);
@@ -94,14 +95,14 @@ describe('a damaged leader', () => {
     }));
 
   for (const kind of ['length', 'checksum'] as const) {
-    it(`keeps a new follower out of the ISR, which logs the remedy once, after a changed ${kind}`, () =>
+    it(`delays a new follower, which logs the remedy once, until the handover after a changed ${kind}`, () =>
       story('orders', [1, 2], async (told) => {
         const { cluster, site, admin, damage, fetchAgain, logged } = told;
         await damage(1, kind);
         await admin.alterPartitionReassignments([{ topic: 'orders', partition: 0, replicas: [1, 2, 3] }]);
         await cluster.sim.advance(10_000);
         const lines = logged(/Cannot replicate orders-0/);
-        assert.deepEqual([await isrOf(told), lines.length], [[1, 2], 1]);
+        assert.deepEqual([await isrOf(told), lines.length], [[1, 2, 3], 1]);
         assert.match(lines[0] ?? '', /from offset 2, .* broker 1, are damaged.*doctor --records/);
 
         await fetchAgain(1);
@@ -120,10 +121,11 @@ it('a damaged follower that is fetched again serves all records as the leader', 
   }));
 
 for (const kind of ['length', 'checksum'] as const) {
-  it(`a coordinator reports a changed ${kind}, and has all offsets after its replica is fetched again`, () =>
-    story(OFFSETS, [1, 2, 3], async ({ site, damage, fetchAgain, doctor }) => {
+  it(`a coordinator reports a changed ${kind}, hands over, and has all offsets after its replica is fetched again`, () =>
+    story(OFFSETS, [1, 2, 3], async ({ cluster, site, damage, fetchAgain, doctor }) => {
       await damage(1, kind);
-      assert.deepEqual([await site.countUnreadable(), await doctor()], [RECORDS, [problem(1, OFFSETS)]]);
+      await cluster.sim.advance(7000);
+      assert.deepEqual([await site.countUnreadable(), await doctor()], [0, [problem(1, OFFSETS)]]);
       await fetchAgain(1);
       assert.deepEqual([await site.countUnreadable(), await doctor()], [0, []]);
     }));

@@ -10,6 +10,7 @@ import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../support/kafka/lose-log.ts';
 
 const RECORDS = 150;
+const HANDOVER_MS = 7000;
 
 interface Story {
   readonly cluster: ClusterSimulation;
@@ -64,24 +65,24 @@ const stateOf = async ({ cluster, site }: Story) =>
   (await cluster.partitions(site.topic, 2))[0] ?? assert.fail('the partition is unknown');
 
 describe('an unreadable block of a leader', () => {
-  it('stops consumers before it and is logged once, while the broker keeps leading and accepts writes', () =>
+  it('is logged once, and a consumer gets all records from the replica that takes over', () =>
     story('orders', [1, 2, 3], async (told) => {
-      const { site, segment, doctor, logged, fetchAgain } = told;
+      const { cluster, site, segment, doctor, logged, fetchAgain } = told;
       const [path, file] = segment(0);
       makeUnreadable(file, 4096);
-      const unreadable = await site.countUnreadable();
-      assert.ok(unreadable > 0 && unreadable < RECORDS, `${unreadable} records are unreadable`);
+      assert.equal(await site.countUnreadable(), 0);
+      await cluster.sim.advance(HANDOVER_MS);
       await site.write();
-      assert.equal(await site.countUnreadable(), unreadable + 1);
-      assert.equal(
-        await doctor(),
-        `broker 1: records are damaged in ${path} (offset ${RECORDS - unreadable})`,
-      );
+      assert.ok((await doctor()).startsWith(`broker 1: records are damaged in ${path} (offset `));
       assert.equal(logged(/is damaged at offset .*EIO/).length, 1);
-      assert.deepEqual([site.failedWrites, site.exits, (await stateOf(told)).leader], [0, 0, 1]);
+      const { leader, isr } = await stateOf(told);
+      assert.deepEqual([site.failedWrites, site.exits, leader, isr.length], [0, 0, 2, 3]);
 
       await fetchAgain();
-      assert.deepEqual([await site.countUnreadable(), await doctor()], [0, '']);
+      assert.deepEqual(
+        [await site.countUnreadable(), await doctor(), (await stateOf(told)).leader],
+        [0, '', 1],
+      );
     }));
 
   it('is found by doctor --records while consumers still get its records from memory', () =>
@@ -97,30 +98,71 @@ describe('an unreadable block of a leader', () => {
       assert.match(finding?.message ?? '', /^broker 1: orders-0 is damaged/);
     }));
 
-  it('keeps a new follower out of the ISR until the remedy', () =>
+  it('delays a new follower only until an intact replica has taken over', () =>
     story('orders', [1, 2], async (told) => {
-      const { cluster, site, admin, segment, logged, fetchAgain } = told;
+      const { cluster, site, admin, segment, logged } = told;
       makeUnreadable(segment(0)[1], 4096);
       await admin.alterPartitionReassignments([{ topic: 'orders', partition: 0, replicas: [1, 2, 3] }]);
-      await cluster.sim.advance(10_000);
-      assert.deepEqual([(await stateOf(told)).isr.toSorted(), site.exits], [[1, 2], 0]);
+      await cluster.sim.advance(2 * HANDOVER_MS);
       assert.equal(logged(/Cannot replicate orders-0 .* are damaged/).length, 1);
-
-      await fetchAgain();
-      assert.deepEqual([(await stateOf(told)).isr.length, await site.countUnreadable()], [3, 0]);
+      assert.deepEqual(
+        [(await stateOf(told)).isr.length, await site.countUnreadable(), site.exits],
+        [3, 0, 0],
+      );
     }));
 
-  it('fails only its coordinator partition, which has all offsets after the remedy', () =>
-    story(OFFSETS, [1, 2, 3], async ({ cluster, site, segment, doctor, fetchAgain }) => {
-      await cluster.stop(1);
-      makeUnreadable(segment(0)[1], 4096);
-      await site.start(1);
-      await site.electPreferred();
-      assert.deepEqual([await site.countUnreadable(), site.exits], [RECORDS, 0]);
-      assert.match(await doctor(), /^broker 1: records are damaged in .*__consumer_offsets-0/);
+  it('leaves one replica leading if all are damaged', () =>
+    story('orders', [1, 2, 3], async (told) => {
+      const { cluster, site } = told;
+      for (const id of [2, 3]) {
+        await cluster.stop(id);
+        await site.start(id);
+        await site.electPreferred();
+      }
+      for (const id of [1, 2, 3])
+        makeUnreadable(cluster.host(id).disk.tree.file(told.segment(0)[0]) ?? assert.fail(), 4096);
+      for (let round = 0; round < 4; round++) {
+        assert.notEqual(await site.countUnreadable(), 0);
+        await cluster.sim.advance(HANDOVER_MS);
+      }
+      const before = await stateOf(told);
+      await cluster.sim.advance(2 * HANDOVER_MS);
+      await site.write();
+      assert.deepEqual([await stateOf(told), before.isr.length, site.failedWrites], [before, 3, 0]);
+    }));
+});
 
-      await fetchAgain();
-      assert.deepEqual([await site.countUnreadable(), await doctor()], [0, '']);
+describe('a disk that fails all reads, but takes writes', () => {
+  for (const topic of ['orders', OFFSETS]) {
+    it(`gives up the leadership of ${topic}`, () =>
+      story(topic, [1, 2, 3], async (told) => {
+        const { cluster, site } = told;
+        await cluster.stop(1);
+        await site.start(1);
+        cluster.host(1).disk.faults.unreadableDevices.add('/kafka');
+        await site.electPreferred();
+        await site.countUnreadable();
+        await cluster.sim.advance(HANDOVER_MS);
+        assert.deepEqual([await site.countUnreadable(), (await stateOf(told)).leader, site.exits], [0, 2, 0]);
+      }));
+  }
+
+  it('for a while does not stop the groups of the only coordinator', () =>
+    story(OFFSETS, [1], async ({ cluster, site, admin, segment, logged }) => {
+      await cluster.stop(1);
+      const [, file] = segment(0);
+      makeUnreadable(file, 0);
+      await site.start(1);
+      await cluster.sim.advance(30_000);
+      assert.equal(await site.countUnreadable(), RECORDS);
+      await assert.rejects(async () => admin.listGroups(), {
+        code: 'NOT_COORDINATOR',
+        message: /broker 1 could not load a partition of __consumer_offsets/,
+      });
+      file.unreadable.length = 0;
+      await cluster.sim.advance(11_000);
+      assert.deepEqual([await site.countUnreadable(), (await admin.listGroups()).length], [0, RECORDS]);
+      assert.equal(logged(/could not load coordinator partition/).length, 1);
     }));
 });
 
@@ -130,12 +172,11 @@ it('recovery after a crash truncates nothing at an unreadable block, and names t
     const [path, file] = segment(-1);
     const { size } = file;
     makeUnreadable(file, size - 1);
-    // The start never ends, because the broker exits during it.
-    void site.start(1);
+    await site.start(1);
     await cluster.sim.advance(30_000);
     const [line = ''] = logged(/is offline/);
     assert.ok(line.includes(path) && line.includes('move the directory out of log.dirs'), line);
-    assert.deepEqual([cluster.brokers.has(1), segment(-1)[0], file.size], [false, path, size]);
+    assert.deepEqual([cluster.brokers.has(1), segment(-1)[0], file.size], [true, path, size]);
 
     await fetchAgain();
     assert.deepEqual([cluster.brokers.has(1), await site.countUnreadable()], [true, 0]);
@@ -146,14 +187,15 @@ describe("a disk that fails a consumer's read and then every call", () => {
     ['write', (site: Site) => site.write()],
     ['checkpoint', (_: Site, cluster: ClusterSimulation) => cluster.sim.advance(70_000)],
   ] as const) {
-    it(`gives up its partitions at its next ${next}`, () =>
+    it(`gives up its directory at its next ${next}`, () =>
       story('orders', [1, 2, 3], async (told) => {
         const { cluster, site, segment, logged } = told;
         makeUnreadable(segment(0)[1], 0);
-        assert.deepEqual([await site.countUnreadable(), site.exits], [RECORDS, 0]);
+        assert.deepEqual([await site.countUnreadable(), site.exits], [0, 0]);
+        await cluster.sim.advance(HANDOVER_MS);
         cluster.host(1).disk.faults.failedDevices.add('/kafka');
         await act(site, cluster);
-        await cluster.until('another broker leads', async () => (await stateOf(told)).leader > 1);
+        await cluster.until('broker 1 leaves the ISR', async () => !(await stateOf(told)).isr.includes(1));
         assert.equal(logged(/Log directory .* is offline/).length, 1);
         assert.equal(await site.countUnreadable(), 0);
       }));

@@ -10,7 +10,7 @@ import { sweep } from '../../support/seeds.ts';
 
 const STOPS = ['a clean stop', 'kill -9'] as const;
 
-/** Makes the last file with a suffix unreadable, sees broker 1 fail to start, and starts it again after `remedy`. */
+/** Makes the last file with a suffix unreadable, sees broker 1 report it, and starts it again after `remedy`. */
 async function failAndRepair(
   topic: DamagedTopic,
   stop: (typeof STOPS)[number],
@@ -28,13 +28,19 @@ async function failAndRepair(
   await topic.tryStart(1);
   await topic.sim.advance(1000);
   const line = topic.sim.logLines.find(({ text }) => text.includes('"Unreadable files"'))?.text;
-  assert.ok(line?.includes(path) && !topic.brokers.has(1), line ?? 'the broker starts');
+  assert.ok(line?.includes(path), line ?? 'the file is not reported');
+  assert.equal(
+    topic.brokers.has(1),
+    path.includes('/orders-'),
+    'only a file of the log directory stops the broker',
+  );
+  if (topic.brokers.has(1)) await topic.stop(1);
   remedy(path);
   await topic.tryStart(1);
   await topic.settle();
 }
 
-describe('the remedy for a file that keeps the broker of the only replica from starting loses no record', () => {
+describe('the remedy for a file that keeps the only replica from loading loses no record', () => {
   const deleteFile = (topic: DamagedTopic, path: string) => removeTree(topic.host(1).disk, path);
   const deleteIndexes = (topic: DamagedTopic, path: string) => {
     for (const suffix of ['.index', '.timeindex', '.txnindex'])
@@ -89,6 +95,30 @@ describe('the remedy for a file that keeps the broker of the only replica from s
             [...(topic.acknowledged[0]?.keys() ?? [])],
           );
         }
+      }));
+});
+
+describe('a log that fails to load with EIO', () => {
+  for (const stop of STOPS)
+    it(`leaves other partitions working, and is unchanged when the error has passed, after ${stop}`, () =>
+      new DamagedTopic({ replicas: [[1], [1]], records: 20 }).filled(async (topic) => {
+        await using admin = topic.admin();
+        await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
+        await topic.sim.advance(100_000);
+        if (stop === 'kill -9') topic.kill(1);
+        else await topic.stop(1);
+        await topic.sim.advance(5000);
+        const { unreadableDevices } = topic.host(1).disk.faults;
+        unreadableDevices.add('/kafka/orders-0');
+        await topic.tryStart(1);
+        await topic.sim.advance(100_000);
+        assert.deepEqual([await topic.lostOffsets(undefined, 1), topic.exits], [[], 0]);
+        await topic.restart(1, () => {
+          const marker = topic.host(1).disk.tree.stat('/kafka/.kafka_cleanshutdown');
+          assert.equal(marker === undefined, stop === 'kill -9', 'the log still needs its recovery');
+          unreadableDevices.clear();
+        });
+        assert.deepEqual(await topic.lostOffsets(), [0, 1], 'the trimmed records stay deleted');
       }));
 });
 

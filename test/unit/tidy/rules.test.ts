@@ -279,7 +279,7 @@ describe('code rules', () => {
 
   it('accepts a listed long file only while it is long', () => {
     const check = (lines: number) =>
-      checkCode(sources({ 'src/kafka/log/unified-log.ts': 'a\n'.repeat(lines) }));
+      checkCode(sources({ 'src/kafka/log/segment/segment.ts': 'a\n'.repeat(lines) }));
     assert.deepEqual(check(601), []);
     assert.match(check(600).map(formatFinding).join(), /Remove it from LONG_FILES/);
   });

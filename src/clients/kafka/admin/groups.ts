@@ -1,8 +1,10 @@
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../../wire/kafka/messages/13-leave-group.ts';
 import { ListGroupsRequest, ListGroupsResponse } from '../../../wire/kafka/messages/16-list-groups.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../../wire/kafka/messages/42-delete-groups.ts';
+import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { CallOptions } from '../common/call-options.ts';
-import { throwIfError } from '../common/kafka-error.ts';
+import { BrokerError, isKafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, failureOf, keyed, type Outcomes, selfKeyed } from './admin-call.ts';
 import { describeConsumerGroups } from './describe-groups.ts';
 import type { GroupListing } from './group-description.ts';
@@ -39,7 +41,12 @@ export function listGroups(
   options: ListGroupsOptions,
 ): ItemResults<number, readonly GroupListing[], readonly GroupListing[]> {
   return call.toAllBrokers(
-    (brokerId) => listGroupsOf(call, brokerId, options),
+    (brokerId) =>
+      listGroupsOf(call, brokerId, options).catch((error: unknown) => {
+        // Not retried: this lasts until the partition has another leader.
+        if (isKafkaError(error, 'NOT_COORDINATOR')) return error;
+        throw error;
+      }),
     (byBroker) => {
       // A group that is changing coordinator may be listed by both the old and the new one.
       const groups = keyed([...byBroker.values()].flat(), ({ groupId }) => groupId);
@@ -65,7 +72,12 @@ export async function listGroupsOf(
       ...(types.length > 0 && !(onlyClassic && version < 5) ? { typesFilter: [...types] } : {}),
     }),
   );
-  throwIfError(response.errorCode, `groups of broker ${brokerId}`);
+  const what = `groups of broker ${brokerId}`;
+  if (response.errorCode === ErrorCode.NOT_COORDINATOR) {
+    const text = `broker ${brokerId} could not load a partition of ${groupMetadataTopic}: run streamkeeper doctor`;
+    throw new BrokerError(response.errorCode, what, text);
+  }
+  throwIfError(response.errorCode, what);
   return response.groups
     .filter(({ protocolType }) => protocolTypes?.includes(protocolType) ?? true)
     .map(({ groupId, protocolType, groupState, groupType }) => ({

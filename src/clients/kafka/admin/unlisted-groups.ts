@@ -33,7 +33,7 @@ export async function unlistedGroupsWarning(admin: Admin, options: CallOptions):
 
 /**
  * Says why `listGroups` may omit groups, for a caller that acts on a group's absence. Unlike the warning, it also finds
- * a partition that failed to load, by describing one group id of each partition. ACLs can hide the cause.
+ * a partition that an Apache broker failed to load, by describing one group id of each partition. ACLs can hide the cause.
  */
 export async function reasonForUnlistedGroups(
   admin: Admin,

@@ -8,8 +8,13 @@ export const CHECK_REPLICAS =
 export const CHECK_BEFORE_SEEKING = `${CHECK_REPLICAS}. Only if there is none, seek past its batch to continue without that batch's records`;
 
 /** The error for a partition's error code in a fetch response. */
-export function fetchError(errorCode: number, what: string, text?: string | null): BrokerError {
+export function fetchError(
+  errorCode: number,
+  what: string,
+  text?: string | null,
+  advice = CHECK_REPLICAS,
+): BrokerError {
   const reason =
-    errorCode === ErrorCode.CORRUPT_MESSAGE ? `the broker's copy is damaged: ${CHECK_REPLICAS}` : undefined;
+    errorCode === ErrorCode.CORRUPT_MESSAGE ? `the broker's copy is damaged: ${advice}` : undefined;
   return new BrokerError(errorCode, what, text, reason);
 }

@@ -302,6 +302,8 @@ export class GroupCoordinator {
         if (hasState && (types.length === 0 || wantedTypes.has(group.groupType))) groups.push(group);
       }
     }
+    // Tools act on the absence of a group. Apache's coordinator (3.9) omits those that it could not load.
+    if (this.runtime.hasFailedPartition) return { error: ErrorCode.NOT_COORDINATOR, groups };
     const error = this.runtime.isLoading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NONE;
     return { error, groups };
   }

@@ -79,7 +79,7 @@ export class LogCleaning {
   private *buildMap(): Cleaning<void> {
     const { firstDirtyOffset: start, firstUncleanableOffset: end } = this.options.target;
     const transactions = new CleanedTransactions();
-    transactions.expect(this.log.abortedTransactions(start, end));
+    transactions.expect(yield* this.log.abortedTransactions(start, end));
     const dirty = this.log.segmentsIn(start, end);
     for (const [index, segment] of dirty.entries()) {
       const isFull = yield* this.mapSegment(segment, start, transactions);
@@ -158,7 +158,7 @@ export class LogCleaning {
       for (const [index, segment] of group.entries()) {
         const next = group[index + 1]?.baseOffset ?? (yield* segment.readNextOffset());
         // Load every aborted transaction that overlaps the segment, because its transaction index is rebuilt.
-        transactions.expect(log.abortedTransactions(segment.baseOffset, next));
+        transactions.expect(yield* log.abortedTransactions(segment.baseOffset, next));
         const filter = new BatchFilter({
           map: this.map,
           transactions,

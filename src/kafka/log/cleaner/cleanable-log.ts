@@ -1,10 +1,11 @@
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
+import type { FileComputation } from '../common/file-io.ts';
 import type { LogConfig } from '../common/log-config.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
+import { collectAborted, verifyAborted } from '../local/aborted-transactions.ts';
 import type { HotTail } from '../local/hot-tail.ts';
 import type { LocalLog } from '../local/local-log.ts';
 import type { LogOffsets } from '../local/log-offsets.ts';
-import { collectAbortedEntries } from '../local/log-read.ts';
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import type { Segments } from '../segment/segments.ts';
@@ -97,8 +98,9 @@ export class CleanableLog {
     return this.deps.producers.lastRecords();
   }
 
-  abortedTransactions(from: number, to: number): AbortedTransactionEntry[] {
-    return collectAbortedEntries(this.local.segments, from, to);
+  *abortedTransactions(from: number, to: number): FileComputation<AbortedTransactionEntry[]> {
+    yield* verifyAborted(this.local.segments, from, to);
+    return collectAborted(this.local.segments, from, to);
   }
 
   /** Flushes the segments before a base offset. Ends early only if the log is closed or `isWanted` returns false. */

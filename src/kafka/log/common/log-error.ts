@@ -54,11 +54,15 @@ export function isUnreadableBlock(error: unknown): error is Error {
   return isDiskError(error) && error.code === 'EIO';
 }
 
+/** Like {@link isUnreadableBlock}, for an error that can come from any call. */
+export function isFailedRead(error: Error): boolean {
+  return isUnreadableBlock(error) && 'syscall' in error && error.syscall === 'read';
+}
+
 /** The message of a disk error, plus the remedy for a full disk, an unreadable file or a lack of file descriptors. */
 export function describeDiskError(error: Error): string {
   if (isDiskError(error) && error.code === 'ENOSPC') return `${error.message}. ${NO_SPACE_REMEDY}`;
-  if (isUnreadableBlock(error) && 'syscall' in error && error.syscall === 'read')
-    return `${error.message}. ${UNREADABLE_FILE_REMEDY}`;
+  if (isFailedRead(error)) return `${error.message}. ${UNREADABLE_FILE_REMEDY}`;
   if (!isOutOfDescriptors(error)) return error.message;
   return `${error.message}: raise the limit of open files (ulimit -n) above the number of segments and connections`;
 }

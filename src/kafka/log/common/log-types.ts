@@ -66,8 +66,6 @@ export interface LogReadResult {
   /** The batches as a file slice, if they did not fit the memory budget. `chunks` is then empty. */
   readonly slice?: LateBytes | undefined;
   readonly bytes: number;
-  /** The first batch alone is larger than `maxBytes`: `chunks` holds only its beginning. */
-  readonly firstEntryIncomplete: boolean;
   /** Present for `last-stable-offset` reads. */
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined;
 }

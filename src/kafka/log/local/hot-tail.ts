@@ -18,7 +18,6 @@ export interface HotRead {
   readonly lastOffset: number | undefined;
   readonly segmentBaseOffset: number;
   readonly position: number;
-  readonly firstEntryIncomplete: boolean;
 }
 
 export interface HotReadOptions {
@@ -240,7 +239,6 @@ class HotReader implements HotRead {
   lastOffset: number | undefined;
   readonly segmentBaseOffset: number;
   position: number;
-  firstEntryIncomplete = false;
 
   constructor(first: HotChunk, options: HotReadOptions) {
     this.options = options;
@@ -293,10 +291,6 @@ class HotReader implements HotRead {
       const tooLarge = this.bytes + end - from > maxBytes && !(isFirstBatch && minOneMessage);
       if (lastOffset >= limitOffset || tooLarge) {
         ended = true;
-        if (tooLarge && lastOffset < limitOffset && isFirstBatch && maxBytes > 0) {
-          this.firstEntryIncomplete = true;
-          to = from + maxBytes;
-        }
         break;
       }
       to = end;

@@ -10,11 +10,12 @@ import {
   type ReadOptions,
   type TimestampAndOffset,
 } from '../common/log-types.ts';
+import { collectAborted } from './aborted-transactions.ts';
 import type { HotTail } from './hot-tail.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import type { LocalLog } from './local-log.ts';
 import type { LogOffsets } from './log-offsets.ts';
-import { type ColdRead, collectAborted, readCold } from './log-read.ts';
+import { type ColdRead, readCold } from './log-read.ts';
 import { offsetForTimestamp } from './offset-search.ts';
 
 const EMPTY_READ: ColdRead = {
@@ -23,7 +24,6 @@ const EMPTY_READ: ColdRead = {
   lastOffset: undefined,
   segmentBaseOffset: -1,
   position: -1,
-  firstEntryIncomplete: false,
 };
 
 export type OffsetLookup = TimestampAndOffset | undefined | Promise<TimestampAndOffset | undefined>;
@@ -174,20 +174,20 @@ export class LogReader {
   }
 
   private complete(options: ReadOptions, read: ColdRead, at?: LogOffsetMetadata): LogReadResult {
-    const { chunks, slice, bytes, firstEntryIncomplete, lastOffset } = read;
+    const { chunks, slice, bytes, lastOffset } = read;
     const fetchOffset = at ?? {
       messageOffset: options.startOffset,
       segmentBaseOffset: read.segmentBaseOffset,
       positionInSegment: read.position,
     };
     const abortedTransactions = this.abortedUpTo(options, lastOffset);
-    return { abortedTransactions, chunks, slice, bytes, firstEntryIncomplete, fetchOffset };
+    return { abortedTransactions, chunks, slice, bytes, fetchOffset };
   }
 
   private abortedUpTo(options: ReadOptions, lastOffset?: number): LogReadResult['abortedTransactions'] {
     if (options.isolation !== 'last-stable-offset') return undefined;
-    return lastOffset === undefined
-      ? []
-      : collectAborted(this.local.segments, options.startOffset, lastOffset + 1);
+    if (lastOffset === undefined) return [];
+    const entries = collectAborted(this.local.segments, options.startOffset, lastOffset + 1);
+    return entries.map(({ producerId, firstOffset }) => ({ producerId, firstOffset }));
   }
 }

@@ -30,6 +30,8 @@ export class TransactionIndex {
   private path: string;
   private readonly baseOffset: number;
   private index: IndexFile | undefined;
+  /** Has a 1 for each entry that was loaded from the file, until it has been compared with the log. */
+  private isUnverified: Uint8Array;
   /** Passed to the index file once it exists. */
   inBackground: InBackground | undefined;
 
@@ -38,6 +40,7 @@ export class TransactionIndex {
     this.path = path;
     this.baseOffset = baseOffset;
     if (!isNew && disk.stat(path) !== undefined) this.index = new IndexFile(disk, path, ENTRY_BYTES, OPTIONS);
+    this.isUnverified = new Uint8Array(this.index?.entries ?? 0).fill(1);
   }
 
   /** Undefined while there is no file. */
@@ -80,6 +83,17 @@ export class TransactionIndex {
     return false;
   }
 
+  /** The loaded entries among those that {@link collect} looks at. One counts as verified when the next is requested. */
+  *unverified(fetchOffset: number, upperBound: number): Generator<AbortedTransactionEntry, void> {
+    let slot = this.countBefore(fetchOffset);
+    if (slot >= this.isUnverified.length) return;
+    for (const entry of this.all(slot)) {
+      if (this.isUnverified[slot] === 1) yield entry;
+      this.isUnverified[slot++] = 0;
+      if (entry.lastStableOffset >= upperBound) return;
+    }
+  }
+
   *all(from = 0): Generator<AbortedTransactionEntry, void> {
     if (this.index === undefined) return;
     for (let slot = from; slot < this.index.entries; slot++) yield this.entry(this.index, slot);
@@ -99,15 +113,21 @@ export class TransactionIndex {
 
   reset(): void {
     this.index?.truncate(0);
+    this.isUnverified = new Uint8Array();
   }
 
   /** Checks the entries. Returns the problem, or undefined. */
   damage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
     if (this.index?.hasPartialEntry === true) return 'its length is not a multiple of the entry size';
+    let previous = -1;
     try {
       for (const entry of this.all()) {
         if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base offset';
         if (entry.lastOffset >= nextBaseOffset) return 'a transaction ends beyond its segment';
+        if (entry.lastOffset <= previous) return 'its transactions are out of order';
+        if (entry.firstOffset >= entry.lastOffset || entry.lastStableOffset > entry.lastOffset + 1)
+          return 'a transaction has an offset at or after its end';
+        previous = entry.lastOffset;
       }
     } catch (error) {
       if (error instanceof MalformedError) return error.message;

@@ -32,11 +32,15 @@ const MOMENTS = [
   'before its broker is killed',
 ] as const;
 
+const READ_FAILURES = [undefined, undefined, 'for a while', 'for good'] as const;
+
 export interface DamagePlan {
   readonly random: SimRandom;
   readonly damage: BlockDamage | 'EIO';
   readonly subject: (typeof SUBJECTS)[number];
   readonly moment: (typeof MOMENTS)[number];
+  /** How long the leader's disk fails all reads, before the damage. */
+  readonly readFailure: (typeof READ_FAILURES)[number];
 }
 
 /** Undefined for a run without damage. */
@@ -47,12 +51,15 @@ export function drawDamage(random: SimRandom): DamagePlan | undefined {
     damage: pick(random, [...BLOCK_DAMAGES, 'EIO'] as const),
     subject: pick(random, SUBJECTS),
     moment: pick(random, MOMENTS),
+    readFailure: pick(random, READ_FAILURES),
   };
 }
 
 /** A suffix for the description of a run. */
 export function describeDamage(plan: DamagePlan | undefined): string {
-  return plan === undefined ? '' : `; damage (${plan.damage}) in ${plan.subject} ${plan.moment}`;
+  if (plan === undefined) return '';
+  const reads = plan.readFailure === undefined ? '' : `; all reads fail ${plan.readFailure}`;
+  return `${reads}; damage (${plan.damage}) in ${plan.subject} ${plan.moment}`;
 }
 
 /**
@@ -99,6 +106,7 @@ export class DamagedReplica {
     // Without an election, a restart leaves the victim as a follower.
     const leads = random.chance(0.8);
     this.requireNoReport();
+    if (this.plan.readFailure !== undefined) await this.failAllReads(victim);
     const damagedOffset = await this.whileWriting(async () => {
       const offset = await this.strike(victim);
       if (leads) await this.operator.elect(victim);
@@ -141,6 +149,28 @@ export class DamagedReplica {
       await this.requireAll(contents, 'every record is read after the remedy');
     }
     this.requireNoReport();
+  }
+
+  /** The disk still takes writes, so only readers notice. They must get every record without an operator. */
+  private async failAllReads(victim: number): Promise<void> {
+    const { site, operator, contents } = this;
+    const restart = async (): Promise<void> => {
+      await operator.stop(victim);
+      await operator.start(victim);
+      await operator.awaitFullIsr();
+    };
+    // After a restart, no record is in the broker's memory.
+    await restart();
+    const { disk, directory } = this.placeOf(victim);
+    const { unreadableDevices } = disk.faults;
+    unreadableDevices.add(directory.slice(0, directory.lastIndexOf('/')));
+    await operator.elect(victim);
+    await contents.read(site.stateOf(contents.target).leader);
+    await site.sim.advance(this.plan.random.between(0, COPY_MS));
+    if (this.plan.readFailure === 'for a while' || !this.isReplicated) unreadableDevices.clear();
+    await this.requireAll(contents, 'every record is read although a disk has failed its reads');
+    unreadableDevices.clear();
+    await restart();
   }
 
   /** Clients keep writing to both partitions during the action. Every acknowledged write must be readable later. */

@@ -101,7 +101,6 @@ export class TopicContents implements Contents {
     return { outcome: 'complete' };
   }
 
-  /** The batches up to the first that a consumer rejects. */
   private async fetch(
     broker: number,
     fetchOffset: number,
@@ -110,18 +109,13 @@ export class TopicContents implements Contents {
     const partitions = [{ partition, fetchOffset, partitionMaxBytes: 1 + this.random.below(8000) }];
     const request = { maxWaitMs: 10, minBytes: 1, topics: [{ topic, partitions }], forgottenTopicsData: [] };
     const answer = (await this.site.route.call(broker, Fetch, 11, request))?.responses[0]?.partitions[0];
-    const batches: RecordBatch[] = [];
     // An application does not see OFFSET_OUT_OF_RANGE: its consumer resets the position.
     if (answer?.errorCode !== ErrorCode.NONE)
-      return { batches, isError: answer?.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE };
-    try {
-      for (const batch of batchesIn(answer.records ?? Buffer.alloc(0))) {
-        batch.ensureValid();
-        batches.push(batch);
-      }
-    } catch {
-      return { batches, isError: true };
-    }
+      return { batches: [], isError: answer?.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE };
+    const batches = [...batchesIn(answer.records ?? Buffer.alloc(0))];
+    // Most clients verify no checksum.
+    if (!batches.every((batch) => batch.isValid()))
+      throw this.violation(broker, `returns a damaged batch from offset ${fetchOffset}`);
     return { batches, isError: false };
   }
 

@@ -118,7 +118,7 @@ it('doctor --records advises skipping offsets only if all replicas lack the same
 it('doctor --records warns of a crash whenever no intact replica is in sync', () => {
   for (const topic of ['orders', '__consumer_offsets'])
     for (const scans of [[DAMAGED], [DAMAGED, { gap: { from: 3, to: 6 } }]])
-      assert.match(judge(scans, { topic }), /a crash can delete all records after the damage/);
+      assert.match(judge(scans, { topic }), /a crash can delete the records after damage/);
 });
 
 it('doctor --records does not name a replica as a source for an offset that it does not have', () => {

@@ -12,7 +12,6 @@ import {
   storageError,
 } from '../../../../src/kafka/log/common/log-error.ts';
 import { ListOffsetsTimestamp, offsetOnly } from '../../../../src/kafka/log/common/log-types.ts';
-import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { OffsetOrderError } from '../../../../src/kafka/log/common/segment-errors.ts';
 import { LeaderEpochFile } from '../../../../src/kafka/log/local/leader-epoch-file.ts';
 import { UnexpectedAppendOffsetError } from '../../../../src/kafka/log/local/log-append.ts';
@@ -29,6 +28,7 @@ import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, ioError, logBed, putFile, replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { logEnv } from '../../../support/kafka/log-env.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 import { Outcome, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
 import { fake, itEach, resultOrError } from '../../../support/kafka/rule-tables.ts';
 import { settle } from '../../../support/settle.ts';
@@ -269,7 +269,7 @@ describe('a read of a segment whose second batch has length 0', () => {
       env.disk
         .open(log.cleanable.segments.active.path('.log'), 'write')
         .write([Buffer.alloc(4)], BATCH_BYTES + BatchField.length);
-      const room = fake<ReadRoom>({ take: () => inMemory, keep: () => undefined });
+      const room = inMemory ? undefined : new NoRoom();
       const read = (startOffset: number) =>
         log.readAsync({ startOffset, maxBytes: 1000, isolation: 'log-end', minOneMessage: true, room });
       assert.equal((await read(0)).bytes, BATCH_BYTES);
@@ -282,7 +282,7 @@ describe('a read from disk that a truncation overtakes', () => {
   for (const inMemory of [true, false]) {
     it(`returns the new records, and remembers no old position, ${inMemory ? 'in memory' : 'as a slice'}`, async () => {
       const { log } = await logBed([0, 0, 0], {}, { hotTailBytes: 0 });
-      const room = fake<ReadRoom>({ take: () => inMemory, keep: () => undefined });
+      const room = inMemory ? undefined : new NoRoom();
       const read = (startOffset: number, maxBytes = 1000) =>
         log.readAsync({ startOffset, maxBytes, isolation: 'log-end', minOneMessage: true, room });
       await read(0, 1);

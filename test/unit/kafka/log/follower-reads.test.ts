@@ -5,6 +5,7 @@ import {
   ResponseReservation,
 } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { BATCH_BYTES, logBed } from '../../../support/kafka/log-bed.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 
 describe("a response from a log's tail in memory", () => {
   it('holds four times as much for a follower as for a consumer, within the same budget', async () => {
@@ -23,7 +24,7 @@ describe("a response from a log's tail in memory", () => {
   it('takes no memory for a consumer whose connection prefers the file', async () => {
     const { log } = await logBed([0], {}, { hotTailBytes: 1e6 });
     log.updateHighWatermark(1);
-    const room = { prefersFile: () => true, take: () => assert.fail(), keep() {}, clear() {} };
+    const room = Object.assign(new NoRoom(), { prefersFile: () => true, take: () => assert.fail() });
     const read = log.read({
       startOffset: 0,
       maxBytes: 1e6,

@@ -9,27 +9,11 @@ import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 import { runRetention } from '../../../support/kafka/run-retention.ts';
 import { settle } from '../../../support/settle.ts';
 
 const DELETE_DELAY_MS = 1000;
-
-/** No memory budget, so all data that is read stays in its file. */
-class NoRoom implements ReadRoom {
-  readonly slices: FileSlice[] = [];
-
-  take(): boolean {
-    return false;
-  }
-
-  keep(slice: FileSlice): void {
-    this.slices.push(slice);
-  }
-
-  clear(): void {
-    for (const slice of this.slices.splice(0)) slice.close();
-  }
-}
 
 async function openLog(changes: Partial<LogConfig> = {}, hotTailBytes = 0) {
   const env = logEnv();
@@ -102,8 +86,8 @@ describe('a read that leaves the records in their file', () => {
           assert.equal(late.chunks.length, 0);
           assert.deepEqual(await contentOf(late), await contentOf(usual));
           assert.deepEqual(
-            [late.bytes, late.firstEntryIncomplete, late.abortedTransactions, late.fetchOffset],
-            [usual.bytes, usual.firstEntryIncomplete, usual.abortedTransactions, usual.fetchOffset],
+            [late.bytes, late.abortedTransactions, late.fetchOffset],
+            [usual.bytes, usual.abortedTransactions, usual.fetchOffset],
           );
           room.clear();
         },

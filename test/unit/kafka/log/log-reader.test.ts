@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
-import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 
 const options = { startOffset: 3, maxBytes: 2000, isolation: 'log-end', minOneMessage: true } as const;
 
@@ -65,7 +65,7 @@ describe('a read that must not wait for the disk', () => {
 
   it('does not wait either when the hot tail has the records but the response has no memory for them', async () => {
     const { log, calls } = await logWith({ hotTailBytes: 1e6 });
-    const room: ReadRoom = { take: () => false, keep: () => undefined, clear: () => undefined };
+    const room = new NoRoom();
     assert.ok(log.isHot(options));
     const { slice } = await log.readSoon({ room, ...options });
     assert.deepEqual([slice?.length, calls.blocking], [log.read(options).bytes, 0]);

@@ -433,11 +433,7 @@ describe('a read returns the whole batches that fit, up to the high watermark an
     const all = Buffer.concat(
       Array.from({ length: end - startOffset }, (_, index) => replicatedBatch(startOffset + index)),
     );
-    return [
-      all.subarray(0, count === 0 ? maxBytes : count * BATCH_BYTES),
-      count === 0 && maxBytes > 0,
-      (startOffset % PER_SEGMENT) * BATCH_BYTES,
-    ];
+    return [all.subarray(0, count * BATCH_BYTES), (startOffset % PER_SEGMENT) * BATCH_BYTES];
   }
 
   for (const source of ['memory', 'the file', 'a file slice']) {
@@ -455,11 +451,11 @@ describe('a read returns the whole batches that fit, up to the high watermark an
           keep: (slice: unknown) => kept.push(slice),
         });
         const request = { ...options, room, isolation: 'high-watermark' } as const;
-        const { chunks, slice, bytes, firstEntryIncomplete, fetchOffset } = log.read(request);
+        const { chunks, slice, bytes, fetchOffset } = log.read(request);
         const content = slice === undefined ? Buffer.concat(chunks) : Buffer.alloc(bytes);
         await slice?.readInto(content, 0);
         assert.deepEqual(
-          [content, firstEntryIncomplete, fetchOffset.positionInSegment],
+          [content, fetchOffset.positionInSegment],
           expected(options),
           JSON.stringify(options),
         );
@@ -476,15 +472,12 @@ describe('a read returns the whole batches that fit, up to the high watermark an
       log.updateHighWatermark(1);
       const room = fake<ReadRoom>({ take: () => source !== 'a file slice' });
       for (const options of reads.filter(({ startOffset }) => startOffset <= 2)) {
-        const { bytes, firstEntryIncomplete, fetchOffset } = log.read({
+        const { bytes, fetchOffset } = log.read({
           ...options,
           room,
           isolation: 'high-watermark',
         });
-        assert.deepEqual(
-          [bytes, firstEntryIncomplete, fetchOffset.messageOffset],
-          [0, false, options.startOffset],
-        );
+        assert.deepEqual([bytes, fetchOffset.messageOffset], [0, options.startOffset]);
       }
     });
   }

@@ -168,9 +168,9 @@ describe('reading', () => {
       append(log, { valueBytes: 500 });
       const options = { startOffset: 0, maxBytes: 100, isolation: 'high-watermark' } as const;
       const whole = log.read({ ...options, minOneMessage: true });
-      assert.deepEqual([whole.bytes, whole.firstEntryIncomplete], [log.sizeBytes, false]);
+      assert.equal(whole.bytes, log.sizeBytes);
       const part = log.read({ ...options, minOneMessage: false });
-      assert.deepEqual([part.bytes, part.firstEntryIncomplete], [100, true]);
+      assert.equal(part.bytes, 0);
     }
   });
 
@@ -215,7 +215,6 @@ describe('reading', () => {
           for (const other of others) assert.deepEqual(other, first?.slice(0, other.length));
           for (const result of results) {
             assert.equal(result.bytes, Buffer.concat(result.chunks).length);
-            assert.equal(result.firstEntryIncomplete, results[0]?.firstEntryIncomplete);
             assert.equal(result.bytes > 0, (results[0]?.bytes ?? 0) > 0);
             assert.deepEqual(result.fetchOffset, results[0]?.fetchOffset);
           }

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { LeaderAndIsrPartition } from '../../../../src/kafka/metadata/controller-commands.ts';
+import {
+  ResponseMemoryPool,
+  ResponseReservation,
+} from '../../../../src/kafka/network/response-memory-pool.ts';
 import type {
   FetchingClient,
   FetchParams,
@@ -91,9 +95,19 @@ describe('a fetch', () => {
     ['waits for more', { params: { minBytes: 2 * BATCH_BYTES + 1 } }, 'waiting'],
     ['gets a whole first batch despite its limit', { request: { maxBytes: 1 } }, 1],
     [
-      'gets part of a batch in old versions',
+      'gets no batch above its limit in old versions',
       { params: { hardMaxBytes: true }, request: { maxBytes: 1 } },
-      1 / BATCH_BYTES,
+      0,
+    ],
+    [
+      'reads no more than half of the free memory if it may have to convert',
+      {
+        params: {
+          mayConvert: true,
+          room: new ResponseReservation(new ResponseMemoryPool(3 * BATCH_BYTES), false),
+        },
+      },
+      1,
     ],
     ['is refused with another topic id', { request: { topicId: 'other' } }, 'INCONSISTENT_TOPIC_ID'],
     [

@@ -9,6 +9,7 @@ import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { ZERO_UUID } from '../../../../src/wire/kafka/schema/index.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { ioError, logBed } from '../../../support/kafka/log-bed.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 import {
   A,
   append,
@@ -170,7 +171,7 @@ describe('the replica manager', () => {
     await assign();
     log.appendAsLeader(testBatch(), 5);
     let clears = 0;
-    const room = { take: () => true, keep: () => undefined, clear: () => clears++ };
+    const room = Object.assign(new NoRoom(), { take: () => true, clear: () => clears++ });
     const waiting = fetch(replicas, { ...FOLLOWER, minBytes: 1e6, room });
     assert.deepEqual([errorsOf(waiting), clears], ['waiting', 1]);
   });

@@ -6,6 +6,7 @@ import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { GROUP_SETTINGS } from '../../../support/kafka/group-harness.ts';
 import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
+import { NoRoom } from '../../../support/kafka/no-room.ts';
 import { ShareLeader } from '../../../support/kafka/share-leader.ts';
 
 const LIMITS = { maxRecords: 500, maxBytes: 1_000_000, isFirst: true, room: undefined };
@@ -74,7 +75,7 @@ describe('the reader of a share partition', () => {
       testBatch({ valueBytes: 10_000 }),
     );
     for (const hasMemory of [true, false]) {
-      const room = { take: () => hasMemory, keep() {}, clear() {} };
+      const room = Object.assign(new NoRoom(), { take: () => hasMemory });
       assert.equal(
         (await reader.read(log, 0, GROUP_SETTINGS, { ...LIMITS, room })).length,
         hasMemory ? 2 : 1,
