@@ -36,7 +36,12 @@ export async function prepare(bootstrapServers: string, sides: readonly string[]
 
 /** A member of the group `busy` that has all partitions of `wide`; resolves to what ends it. */
 export async function joinBusyGroup(bootstrapServers: string): Promise<() => Promise<void>> {
-  const consumer = createConsumer({ bootstrapServers, groupId: 'busy', clientId: 'busy-client' });
+  const consumer = createConsumer({
+    bootstrapServers,
+    groupId: 'busy',
+    clientId: 'busy-client',
+    autoOffsetReset: 'latest',
+  });
   consumer.subscribe('wide');
   const stopping = new AbortController();
   const reading = consumer.poll({ signal: stopping.signal }).catch(() => undefined);

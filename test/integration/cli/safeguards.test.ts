@@ -72,16 +72,16 @@ describe('commands do not guess', () => {
     }
   });
 
-  it('consume --group starts at --offset, and warns where a committed offset takes precedence', async () => {
+  it('consume --group starts at --offset, and refuses it for a group that has committed', async () => {
     const read = (group: string, where: string) =>
       run('consume', 'orders', '-g', group, '-o', where, '-n', '1');
     await commit('old', 1);
     const all = await Promise.all([read('a', '3'), read('b', '-1'), read('c', '@-210m'), read('old', '3')]);
     assert.deepEqual(
       all.map(({ stdout }) => stdout),
-      ['r3\n', 'r4\n', 'r2\n', 'r1\n'],
+      ['r3\n', 'r4\n', 'r2\n', ''],
     );
-    assert.match(all[3].stderr, /--offset does not apply where group old has committed \(orders-0@1\)/);
+    assert.match(all[3].stderr, /group old has committed offsets in orders/);
   });
 
   it('produce names --encode for a topic with a schema, and consume names --decode', async () => {
