@@ -8,7 +8,6 @@ import { clientSystem } from '../clients/clients-run.ts';
 import type { ClientProgram } from '../clients/program.ts';
 import { clientPrograms } from '../clients/programs/index.ts';
 import { kafkajsProducerProgram } from '../clients/programs/kafkajs-producer.ts';
-import { transactionsProgram } from '../clients/programs/transactions.ts';
 import { runSeed, type SeedReport } from '../run-seed.ts';
 import { shrink } from '../shrink.ts';
 
@@ -57,23 +56,6 @@ describe('drawn client programs', () => {
       assert.equal((await run(program, shortest.seed)).digest, shortest.digest);
     });
   }
-
-  it('count a send that outlives a committed transaction toward the open one', async (context) => {
-    const options = { seed: 905009, steps: 1500, calls: [2, 7, 21, 31] };
-    const { failure } = await runSeed(clientSystem(transactionsProgram), options);
-    assert.equal(failure, undefined, failure?.text);
-
-    const imports = new MutatedImports();
-    context.after(() => imports.remove());
-    const file = 'test/swarm/clients/programs/transactions.ts';
-    const mutation = { name: 'modelsLateSends', edits: [{ file, from: 'own.hasReturned = true;', to: '' }] };
-    const mutated = await imports.import<{ transactionsProgram: ClientProgram }>(
-      file,
-      mutatedSources([mutation]),
-    );
-    const withoutRule = await runSeed(clientSystem(mutated.transactionsProgram), options);
-    assert.ok(withoutRule.failure !== undefined, 'this seed no longer has a send after its commit');
-  });
 
   it('allow a transaction to time out early after a jump of the wall clock', async (context) => {
     const options = { seed: 17990967, steps: 1500, calls: [30] };

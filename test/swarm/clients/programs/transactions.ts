@@ -210,8 +210,8 @@ class TransactionsRun implements ProgramRun {
     };
     return {
       text,
-      // A write that outlives committed work joins the open transaction, as the manual says.
-      run: (client, own) => runAll(client, () => (own.hasReturned ? client.transaction : own)),
+      // A write that outlives its work must not join a later transaction.
+      run: (client, own) => runAll(client, () => own),
       // Without `transaction(work)` a write joins whichever transaction is open.
       unbound: { text, run: (client) => runAll(client, () => client.transaction) },
     };
@@ -267,7 +267,6 @@ class TransactionsRun implements ProgramRun {
         requests++;
       });
       own.isCommitted = true;
-      own.hasReturned = true;
     } catch (error) {
       // After these errors the work may be repeated, unless another call has requested the commit.
       const isRepeatable =

@@ -11,8 +11,6 @@ export class ModelTransaction {
   commitRequests = 0;
   /** A commit call has succeeded, or one of its writes is committed. */
   isCommitted = false;
-  /** Its call of `transaction(work)` has resolved. */
-  hasReturned = false;
 
   requestCommit(isFenced: boolean): void {
     if (this.commitRequests++ > 0 || this.forbidden === ABORTED) return;
