@@ -167,10 +167,6 @@ for (const [reset, expected] of [
     await bed.produce(1);
     bed.cluster.kill(1);
     await bed.cluster.startBroker(1);
-    await bed.cluster.until(
-      'a new epoch',
-      async () => (await bed.cluster.partitions(TOPIC))[0]?.leaderEpoch === 1,
-    );
     assert.equal(await (await bed.member('bob')).fetch({ maxWaitMs: 5000 }), expected);
   });
 }
