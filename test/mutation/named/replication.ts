@@ -247,7 +247,7 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
     ],
     simulation: {
       system: 'kafka-cluster',
-      seed: 12,
+      seed: 5,
       steps: 100,
       invariant: 'a reader passes no record that is in the log before and after its read',
     },

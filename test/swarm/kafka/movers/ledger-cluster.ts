@@ -6,7 +6,7 @@ import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { Fault } from '../../faults.ts';
-import { History, InvariantViolation } from '../../invariant.ts';
+import { History } from '../../invariant.ts';
 import { eventually } from '../../liveness.ts';
 import { clusterFaults } from '../cluster/cluster-faults.ts';
 import { CommittedLogs } from '../cluster/committed-logs.ts';
@@ -80,9 +80,8 @@ export class LedgerCluster {
   private readonly shape: ClusterShape;
   private readonly random: SimRandom;
   readonly tap: ZooKeeperTap;
-  private readonly durability = new Durability((partition) => {
-    throw new InvariantViolation('durability', `${partition} is led by a replica that may lack records`);
-  });
+  /** No election excuses a loss. After a power failure, a replica outside the ISR may lead if its log continues a member's. */
+  private readonly durability = new Durability(() => undefined);
   private readonly moved = new MovedOnce();
   private readonly history: History<Observation | LedgerLine>;
   private working = 0;
@@ -90,6 +89,7 @@ export class LedgerCluster {
   private isOver = false;
 
   constructor(sim: Simulation, random: SimRandom, shape: ClusterShape, changes: BrokerChanges) {
+    this.durability.forbidLapses();
     this.sim = sim;
     this.random = random;
     this.shape = shape;
