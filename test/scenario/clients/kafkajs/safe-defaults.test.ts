@@ -100,6 +100,23 @@ describe('streamkeeper/kafkajs with default options', () => {
     await consumer.disconnect();
   });
 
+  story('keeps auto-committing after a commit that only a transaction marker follows', async (stage) => {
+    const { world, admin, send, start } = stage;
+    const producer = world.kafka('other').producer({ transactionalId: 'once' });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic, messages: [{ value: 'a' }] });
+    await transaction.commit();
+    await producer.disconnect();
+    const { consumer } = await start(true);
+    await world.sleep('app', 10_000);
+    await consumer.commitOffsets([{ topic, partition: 0, offset: '11' }]);
+    await send('b');
+    await world.sleep('app', 10_000);
+    await consumer.disconnect();
+    assert.equal((await admin.fetchOffsets({ groupId, topics: [topic] }))[0]?.partitions[0]?.offset, '13');
+  });
+
   story('moves an offset that is out of range to the nearer end', async ({ admin, read }) => {
     await admin.deleteTopicRecords({ topic, partitions: [{ partition: 0, offset: '7' }] });
     for (const [offset, expected] of [

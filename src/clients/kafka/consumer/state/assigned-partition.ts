@@ -62,6 +62,8 @@ export class AssignedPartition implements TopicPartition {
   position = -1;
   /** Leader epoch of the record before `position`; -1 where it is not known. */
   positionEpoch = -1;
+  /** The offset after the last returned record. `position` also passes transaction markers and aborted records. */
+  returnedEnd = -1;
   /** The position that `pollProgress` or `readUntil` last returned. */
   reportedPosition: number | undefined;
   consumed = -1;
@@ -188,6 +190,7 @@ export class AssignedPartition implements TopicPartition {
     this.perhapsCommitted = undefined;
     this.position = offset;
     this.positionEpoch = epoch;
+    this.returnedEnd = offset;
     this.consumed = offset;
     this.consumedEpoch = epoch;
     this.forgetFetched();
