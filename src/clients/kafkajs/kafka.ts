@@ -97,7 +97,7 @@ class ClientFactory {
     const cluster = this.cluster({
       retry,
       metadataMaxAge: config.metadataMaxAge,
-      allowAutoTopicCreation: config.allowAutoTopicCreation ?? true,
+      allowAutoTopicCreation: Boolean(config.allowAutoTopicCreation ?? true),
       isolationLevel: READ_UNCOMMITTED,
       observer: networkEvents(instrumentation),
     });
@@ -113,7 +113,7 @@ class ClientFactory {
     const cluster = this.cluster({
       retry: this.config.retry,
       metadataMaxAge: config?.metadataMaxAge,
-      allowAutoTopicCreation: config?.allowAutoTopicCreation ?? true,
+      allowAutoTopicCreation: Boolean(config?.allowAutoTopicCreation ?? true),
       isolationLevel,
       observer: networkEvents(instrumentation),
     });

@@ -426,7 +426,7 @@ function consumerSettings(
       fetchMaxWaitMs: config.maxWaitTimeInMs ?? 5000,
       isolationLevel: deps.isolationLevel === 0 ? 'read_uncommitted' : 'read_committed',
       clientRack: config.rackId ?? '',
-      allowAutoCreateTopics: config.allowAutoTopicCreation ?? true,
+      allowAutoCreateTopics: deps.cluster.options.allowAutoTopicCreation,
     },
     fromBeginning,
     staleMemberIds: new Set(),

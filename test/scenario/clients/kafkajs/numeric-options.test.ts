@@ -61,6 +61,13 @@ describe('loosely specified options of the kafkajs facade', { timeout: 120_000 }
     await assert.rejects(t.send({ acks: 'some' } as object), /Invalid acks some/);
   });
 
+  scenario('a boolean option can be text from the environment', async (t) => {
+    const text = 'true' as never;
+    await t.send({}, { idempotent: text, allowAutoTopicCreation: text });
+    await t.consume({ allowAutoTopicCreation: text });
+    assert.equal(t.seen.length, 1);
+  });
+
   scenario('null as heartbeatInterval or sessionTimeout means the default', async (t) => {
     await t.send();
     await t.consume({ heartbeatInterval: null as never, sessionTimeout: null as never });
