@@ -12,6 +12,7 @@ it('refuses an option that resembles one that is not set', () => {
     ['allowAutoCreateTopics', PRODUCER_OPTIONS, 'allowAutoTopicCreation'],
     ['group.id', CONSUMER_OPTIONS, 'groupId'],
     ['sessionTimeout', CONSUMER_OPTIONS, 'sessionTimeoutMs'],
+    ['linger', PRODUCER_OPTIONS, 'lingerMs'],
     ['autoCommit', CONSUMER_OPTIONS, 'enableAutoCommit'],
     ['enableAutoComit', CONSUMER_OPTIONS, 'enableAutoCommit'],
   ] as const) {
@@ -23,12 +24,13 @@ it('refuses an option that resembles one that is not set', () => {
 it('warns once of other unknown options', () => {
   const told: string[] = [];
   const log = { warn: (text: string) => void told.push(text) };
-  const options = { groupID: undefined, sessionTimeout: 1, sessionTimeoutMs: 1, color: 'red' };
+  const options = { groupID: undefined, sessionTimeout: 1, sessionTimeoutMs: 1, color: 'red', group: 'g' };
   for (let i = 0; i < 2; i++) warnOfUnknown(log, 'a consumer', options, CONSUMER_OPTIONS);
   warnOfUnknown(log, 'create', { ephemeral: true }, CREATE_OPTIONS);
   assert.deepEqual(told, [
     'a consumer has no option sessionTimeout, which is ignored',
     'a consumer has no option color, which is ignored',
+    'a consumer has no option group, which is ignored: did you mean groupId?',
     'create has no option ephemeral, which is ignored',
   ]);
 });

@@ -101,6 +101,21 @@ describe('a consumer with default options', () => {
       assert.equal(mock.callCount(), 1);
     }));
 
+  story(
+    'keeps auto-committing after a commit that only a transaction marker follows',
+    async (world, admin) => {
+      await world.send(['a']);
+      await sendAborted(world, 'aborted');
+      await using consumer = world.member();
+      assert.deepEqual(await drain(consumer), ['a']);
+      await consumer.commit([{ topic: 'in', partition: 0, offset: 1 }]);
+      await world.send(['b']);
+      assert.deepEqual(await drain(consumer), ['b']);
+      const committed = (await admin.listConsumerGroupOffsets(['group'])).get('group');
+      assert.equal(committed?.get('in-0')?.offset, 4);
+    },
+  );
+
   story('refuses a stream in a group, but not without one', async (world) => {
     await using consumer = world.member();
     assert.throws(() => consumer.stream(), /enableAutoCommit: false/);
@@ -197,5 +212,7 @@ describe('a mistake is refused at the call', () => {
     assert.throws(() => admin.deleteAcls([{ principle: 'User:ann' } as never]), /no option principle/);
     assert.throws(() => admin.deleteAcls([{ principal: undefined } as never]), /is undefined/);
     assert.deepEqual([...(await admin.listTopics()).keys()].sort(), ['in', 'in.dead', 'out']);
+    await admin.deleteTopics(['out'], { validateOnly: undefined } as never);
+    assert.deepEqual([...(await admin.listTopics()).keys()].sort(), ['in', 'in.dead']);
   });
 });
