@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { append, TOPIC } from '../../support/kafka/broker-simulation.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
@@ -23,7 +24,12 @@ function withSlowDisk(
   syncMs: number,
   test: (cluster: ClusterSimulation, client: RawKafkaClient, syncs: () => number) => Promise<void>,
 ): Promise<void> {
-  const cluster = new ClusterSimulation(1, { 'replica.high.watermark.checkpoint.interval.ms': '3600000' });
+  const cluster = new ClusterSimulation(1, {
+    'replica.high.watermark.checkpoint.interval.ms': '3600000',
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+  });
   cluster.host(1).disk.faults.threads = 4;
   return cluster.run(1, async () => {
     await cluster.createTopic(TOPIC, [[1]]);
@@ -62,6 +68,24 @@ describe('a broker with default settings', () => {
       });
     });
   }
+
+  it('runs consecutive transactions of a producer without its backoff of 20 ms', async () => {
+    await withSlowDisk(1, async (cluster) => {
+      await using producer = new Producer(cluster.sim.host('client').env, {
+        bootstrapServers: 'broker-1:9092',
+        transactionalId: 'id',
+        lingerMs: 0,
+      });
+      await producer.initTransactions();
+      const transact = () => producer.transaction(() => producer.send({ topic: TOPIC, value: 'v' }));
+      await transact();
+      await cluster.sim.advance(1000);
+      const beganMs = cluster.sim.nowMs;
+      for (let count = 0; count < 10; count++) await transact();
+      const eachMs = (cluster.sim.nowMs - beganMs) / 10;
+      assert.ok(eachMs < 15, `${eachMs} ms for each`);
+    });
+  });
 
   it('creates a topic without waiting for the flushes of all other partitions', async () => {
     await withSlowDisk(20, async (cluster, client) => {

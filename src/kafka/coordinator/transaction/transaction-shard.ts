@@ -39,11 +39,13 @@ const EXPIRY_TIMER = 'expire';
 const MAX_EXPIRED_PER_WRITE = 1000;
 /** Delay before retrying a failed write. */
 const RETRY_MS = 100;
+/** How long a request that begins a transaction may wait for the previous one to complete. */
+const MAX_WAIT_MS = 100;
 /** Estimated microseconds to set a timer. */
 const LOAD_US = 2;
 
 export type TransactionTimer =
-  | { readonly type: 'timeout' | 'complete'; readonly transactionalId: string }
+  | { readonly type: 'timeout' | 'complete' | 'resume'; readonly transactionalId: string }
   | { readonly type: 'expire' };
 export type TransactionResult = CoordinatorResult<TransactionRecord> | undefined;
 
@@ -89,6 +91,11 @@ export function initError(error: number): InitResult {
   return { error, producerId: -1n, producerEpoch: NO_PRODUCER_EPOCH };
 }
 
+interface WaitingRequest {
+  readonly retry: () => TransactionResult;
+  readonly respond: (error: number) => void;
+}
+
 export interface EndRequest extends ProtocolRequest {
   readonly isCommit: boolean;
 }
@@ -98,7 +105,8 @@ export interface EndRequest extends ProtocolRequest {
  * `TransactionCoordinator`, and like 4.3's for protocol 2 producers.
  *
  * Differences from Kafka: a timed-out transaction is aborted immediately, not by a periodic scan. A write
- * that times out but commits later has the same effects as any other.
+ * that times out but commits later has the same effects as any other. The next transaction waits briefly for
+ * the completion of the previous one, because clients back off for 20 ms or more after CONCURRENT_TRANSACTIONS.
  */
 export class TransactionShard implements CoordinatorShard<TransactionRecord, TransactionTimer> {
   private readonly options: TransactionShardOptions;
@@ -111,6 +119,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   private readonly fences = new Map<string, number>();
   /** Transactional ids whose markers are being written, or have been. */
   private readonly endings = new Map<string, 'writing' | 'written'>();
+  /** The request of each transactional id that waits for the completion of the previous transaction. */
+  private readonly waiting = new Map<string, WaitingRequest>();
   private isActive = false;
 
   constructor(options: TransactionShardOptions, { partition, timers }: ShardContext<TransactionTimer>) {
@@ -163,6 +173,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
 
   unloaded(): void {
     this.isActive = false;
+    for (const { respond } of this.waiting.values()) respond(ErrorCode.NOT_COORDINATOR);
+    this.waiting.clear();
   }
 
   // --- producer requests
@@ -217,11 +229,15 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return renewed(newTransaction(newId, renewal.timeoutMs, renewal.nowMs), renewal);
   }
 
-  /** Adds partitions that the transaction is about to write to. */
+  /**
+   * Adds partitions that the transaction is about to write to. A request of protocol 2 never waits: it comes from a
+   * partition's leader, which retries by itself, and batches it with those of other producers.
+   */
   addPartitions(
     request: ProtocolRequest,
     partitions: PartitionsByTopic,
     respond: (error: number) => void,
+    mayWait: boolean = request.protocol === 1 && !this.waiting.has(request.transactionalId),
   ): TransactionResult {
     const { transactionalId, protocol } = request;
     const respondNow = (error: number): undefined => {
@@ -231,10 +247,25 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     const transaction = this.find(transactionalId);
     if (transaction === undefined) return respondNow(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
     const error = additionError(transaction, request, this.changing.has(transactionalId));
+    if (error === ErrorCode.CONCURRENT_TRANSACTIONS && isEnding(transaction) && mayWait) {
+      const retry = () => this.addPartitions(request, partitions, respond, false);
+      this.waiting.set(transactionalId, { retry, respond });
+      const deadlineMs = this.options.clock.monotonicMs() + MAX_WAIT_MS;
+      this.timers.set(`resume/${transactionalId}`, deadlineMs, { type: 'resume', transactionalId });
+      return undefined;
+    }
     if (error !== ErrorCode.NONE) return respondNow(error);
     if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return respondNow(ErrorCode.NONE);
     const nowMs = this.options.clock.nowMs();
     return this.write(transactionalId, extended(transaction, partitions, { protocol, nowMs }), respond);
+  }
+
+  private resume(transactionalId: string): TransactionResult {
+    const request = this.waiting.get(transactionalId);
+    if (request === undefined) return undefined;
+    this.waiting.delete(transactionalId);
+    this.timers.cancel(`resume/${transactionalId}`);
+    return request.retry();
   }
 
   /** Checks whether the transaction may write to a partition, for a leader that has not seen it yet. */
@@ -313,7 +344,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       },
       committed: (error) => {
         respond(transactionWriteError(error));
-        return undefined;
+        return this.resume(transactionalId);
       },
     };
   }
@@ -365,6 +396,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   timer(event: TransactionTimer): TransactionResult {
     if (event.type === 'expire') return this.expire();
     if (event.type === 'complete') return this.complete(event.transactionalId);
+    if (event.type === 'resume') return this.resume(event.transactionalId);
     return this.timeOut(event.transactionalId);
   }
 

@@ -194,15 +194,44 @@ describe('InitProducerId', () => {
 describe('AddPartitionsToTxn', () => {
   const committing = { state: 'PrepareCommit' } as const;
   const cases: Case<ProtocolRequest>[] = [
-    ['an ending transaction', committing, {}, 'CONCURRENT_TRANSACTIONS'],
     ['another epoch while protocol 1 ends', committing, at(2), 'PRODUCER_FENCED'],
-    ['another epoch while protocol 2 ends', { ...committing, protocol: 2 }, at(2), 'CONCURRENT_TRANSACTIONS'],
     ['protocol 2 while protocol 1 ends', committing, { ...at(2), protocol: 2 }, 'CONCURRENT_TRANSACTIONS'],
     ['an empty transactional id', {}, { transactionalId: '' }, 'INVALID_REQUEST'],
   ];
   for (const [name, state, request, expected] of cases)
     it(`returns ${expected} for ${name}`, async () =>
       assert.equal(await (await loaded(state)).add(request), expected));
+
+  it('waits until the previous transaction is complete', async () => {
+    const { add, current, respondToMarker } = await loaded({ ...ONGOING, ...committing });
+    const added = add();
+    assert.equal(await add(), 'CONCURRENT_TRANSACTIONS', 'only one request waits');
+    await respondToMarker(0);
+    assert.deepEqual([await added, current()?.state, current()?.partitions], ['NONE', 'Ongoing', ledger(1)]);
+  });
+
+  it('is validated again after it has waited', async () => {
+    const { add, respondToMarker } = await loaded({ ...committing, protocol: 2 });
+    const added = add(at(2));
+    await respondToMarker(0);
+    assert.equal(await added, 'PRODUCER_FENCED');
+  });
+
+  it('returns CONCURRENT_TRANSACTIONS if the previous transaction takes 100 ms, and adds nothing later', async () => {
+    const { add, time, current, respondToMarker } = await loaded(committing);
+    const added = add();
+    time.advance(100);
+    assert.equal(await added, 'CONCURRENT_TRANSACTIONS');
+    await respondToMarker(0);
+    assert.equal(current()?.state, 'CompleteCommit');
+  });
+
+  it('returns NOT_COORDINATOR if the coordinator resigns while it waits', async () => {
+    const { add, coordinator } = await loaded(committing);
+    const added = add();
+    coordinator.resign(0, 6);
+    assert.equal(await added, 'NOT_COORDINATOR');
+  });
 
   it('keeps the partitions and start time of an open transaction, and writes only changes', async () => {
     const { add, time, log, current } = await loaded(ONGOING);
