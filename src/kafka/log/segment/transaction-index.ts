@@ -125,8 +125,10 @@ export class TransactionIndex {
         if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base offset';
         if (entry.lastOffset >= nextBaseOffset) return 'a transaction ends beyond its segment';
         if (entry.lastOffset <= previous) return 'its transactions are out of order';
+        // Apache writes these too: old brokers for an empty transaction, and a follower if another one begins later in the
+        // same fetch. They cannot be told from damage that would show aborted records, and the rebuild is needed only once.
         if (entry.firstOffset >= entry.lastOffset || entry.lastStableOffset > entry.lastOffset + 1)
-          return 'a transaction has an offset at or after its end';
+          return 'a transaction has an offset at or after its end (harmless if Apache Kafka wrote this index)';
         previous = entry.lastOffset;
       }
     } catch (error) {
