@@ -3,11 +3,13 @@ import { describe, it } from 'node:test';
 import { DAMAGED_LOG_REMEDY } from '../../../src/base/log-directory-status.ts';
 import { checkReplicaFiles } from '../../../src/cli/doctor/replica-files.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { BatchField } from '../../../src/wire/kafka/records/batch.ts';
 import { OFFSETS, Site } from '../../compat/comparison/files/site.ts';
 import { overwriteDurably } from '../../support/damage-block.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { removeTree } from '../../support/kafka/lose-log.ts';
+import { fetchFrom } from '../../support/kafka/quota-load.ts';
 
 const RECORDS = 12;
 const DAMAGED_OFFSET = 2;
@@ -156,4 +158,12 @@ it('a single damaged replica of the offsets topic serves the later commits after
     await site.write();
     assert.deepEqual([site.failedWrites, await site.countUnreadable()], [0, site.countMissingOnVictim()]);
     assert.ok(site.countMissingOnVictim() < RECORDS);
+  }));
+
+it('responds to a fetch of a damaged batch with empty records, because librdkafka cannot parse null ones', () =>
+  story('orders', [1], async ({ cluster, damage }) => {
+    await damage(1, 'checksum');
+    const { responses } = await fetchFrom(await cluster.connect(1), 'orders', DAMAGED_OFFSET);
+    const { errorCode, records } = responses[0]?.partitions[0] ?? {};
+    assert.deepEqual([errorCode, records?.length], [ErrorCode.CORRUPT_MESSAGE, 0]);
   }));
