@@ -119,12 +119,12 @@ function invalidMessage(name: string, config: kafkajs.ProducerConfig): FaultCase
 }
 
 /** Concurrent sends of one key to a compacted topic, of which the second is invalid. */
-function orderAroundInvalid(name: string, lastValue: string): FaultCase {
+function orderAroundInvalid(name: string, lastValue: string, config: kafkajs.ProducerConfig = {}): FaultCase {
   return {
     name,
     cluster: { topics: { [TOPIC]: { config: { 'cleanup.policy': 'compact' } } } },
     async play(stage) {
-      const producer = await connected(stage);
+      const producer = await connected(stage, config);
       await send(producer, 'before');
       const [first] = await Promise.allSettled([
         send(producer, 'a'),
@@ -182,9 +182,25 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
   },
   produceFault('a send is retried after its connection closes', (on) => on.disconnect().once()),
   produceFault('a send fails if every attempt closes the connection', (on) => on.disconnect()),
-  produceFault('a send whose response is lost is written twice', (on) =>
-    on.disconnect({ when: 'after' }).once(),
+  produceFault(
+    'without idempotence, a send whose response is lost is written twice',
+    (on) => on.disconnect({ when: 'after' }).once(),
+    { idempotent: false },
   ),
+  {
+    ...produceFault('a send whose response is lost', (on) => on.disconnect({ when: 'after' }).once()),
+    differences: [
+      {
+        entry: 'A producer is idempotent for sends with `acks: -1`',
+        facade: { send: 'offset 1', 'next send': 'offset 3', written: ['before', 'a', 'b', 'after'] },
+        kafkajs: {
+          send: 'offset 3',
+          'next send': 'offset 5',
+          written: ['before', 'a', 'b', 'a', 'b', 'after'],
+        },
+      },
+    ],
+  },
   produceFault(
     'an idempotent send whose response is lost is written once',
     (on) => on.disconnect({ when: 'after' }).once(),
@@ -216,11 +232,13 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
   invalidMessage('an invalid message fails no concurrent send of an idempotent producer', {
     idempotent: true,
   }),
+  orderAroundInvalid('a send beside an invalid message is written before a later batch', 'b'.padEnd(600_000)),
   orderAroundInvalid('sends that share a batch with an invalid message keep their order', 'b'),
   {
     ...orderAroundInvalid(
-      'a send beside an invalid message is not written after a later batch',
+      'without idempotence, a send beside an invalid message is not written after a later batch',
       'b'.padEnd(600_000),
+      { idempotent: false },
     ),
     differences: [
       {
