@@ -83,6 +83,8 @@ export interface SinkPartitionControl {
   checkpoint(first: SinkRecord['original']): SinkCheckpoint;
   /** The log start offset of the partition. Retention has removed the records before it. */
   startOffset?(place: SinkRecord['original']): Promise<number>;
+  /** @internal The number of partitions of a topic that the task reads. */
+  partitionCount?(topic: string): number;
   /** Writes the dead letters of rejected records, and commits the checkpoints. Fails if the task has lost its partitions. */
   commit(): Promise<void>;
 }

@@ -25,6 +25,10 @@ export class RecreatedTopics {
     return this.topicIds.get(topic);
   }
 
+  partitionCount(topic: string): number {
+    return this.context.cluster.metadata.topics.get(topic)?.partitions.length ?? 1;
+  }
+
   clusterId(): string | null {
     return this.context.cluster.metadata.clusterId;
   }

@@ -66,7 +66,7 @@ const widensAndReplays: Check = async (postgres, open) => {
 const refusesOrRounds: Check = async (postgres, open) => {
   await postgres.query('CREATE TABLE narrow (id int PRIMARY KEY, at date)');
   const wide = (id: number) => row(id, { at: [TIMESTAMP, 1000] });
-  const chosen = await open('narrow', EVOLVE);
+  const chosen = await open('narrow', { ...EVOLVE, 'rounding.mode': 'round' });
   await chosen.put([wide(1)]);
   const migrated = await open('narrow');
   await migrated.put([row(2, { at: [DATE, 0] }), wide(3)]);

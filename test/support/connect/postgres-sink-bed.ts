@@ -44,6 +44,7 @@ export class SinkBed {
   readonly timers = new Set<() => void>();
   nowMs = 0;
   logStart = 0;
+  partitionCount = 1;
   followsGap = false;
   /** What the last `put` has asked of the worker, such as `postpone t-0@3: ERROR`, `reject 3: ERROR` or `commit`. */
   calls: string[] = [];
@@ -73,6 +74,7 @@ export class SinkBed {
       };
     },
     startOffset: async () => this.logStart,
+    partitionCount: () => this.partitionCount,
     commit: async () => {
       await nextTurn();
       this.onCommit?.();

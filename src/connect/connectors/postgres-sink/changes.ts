@@ -65,6 +65,12 @@ export function isEnvelope(value: unknown): value is Struct & { op: string; sour
   );
 }
 
+/** The `op` of a change event, or `d` for a tombstone. */
+export function operationOf({ value }: SinkRecord): string | undefined {
+  if (value === null || value === undefined) return 'd';
+  return isEnvelope(value) ? value.op : undefined;
+}
+
 /** Throws DataError for a name that PostgreSQL cannot store. */
 export function quotedName(name: string): string {
   if (name === '' || name.includes('\0') || Buffer.byteLength(name) > MAX_NAME_BYTES) {
@@ -159,14 +165,17 @@ export function isWritten(topic: string, name: string, { included, excluded }: O
 /** Why the record is counted as skipped instead of being written, if it is. */
 export function skipReasonOf(
   record: SinkRecord,
-  { insertMode, keyMode, isReplica }: Options,
+  { insertMode, keyMode, isReplica, undecided }: Options,
 ): string | undefined {
   if (isReplica) {
-    const isKeyless = (record.key ?? null) === null && !(isEnvelope(record.value) && record.value.op === 't');
+    const isKeyless = (record.key ?? null) === null && operationOf(record) !== 't';
     return isKeyless
       ? 'a replica needs records with a key: add a primary key to the source table'
       : undefined;
   }
+  const op = operationOf(record);
+  if (keyMode === 'kafka' && (op === 'd' || op === 't') && undecided.includes(op))
+    return 'with pk.mode=kafka, the table keeps the rows that the source deletes or truncates';
   // With the offset as its key, an upsert also appends.
   const reason = insertMode === 'insert' || keyMode === 'kafka' ? repeatReasonOf(record) : undefined;
   return (
@@ -179,8 +188,7 @@ export function skipReasonOf(
 export function changeOf(record: SinkRecord, options: Options): Change | undefined {
   const { topic, value, valueSchema } = record;
   const envelope = isEnvelope(value) ? value : undefined;
-  const isTombstone = value === null || value === undefined;
-  const op = isTombstone ? 'd' : envelope?.op;
+  const op = operationOf(record);
   if (op === 'm' || (op === 'd' && !options.deletes) || (op === 't' && !options.truncates)) return undefined;
   if (record.headers?.some(({ key }) => key === REUSED_KEY_HEADER))
     throw new DataError(
@@ -210,7 +218,7 @@ export function changeOf(record: SinkRecord, options: Options): Change | undefin
   const isNewRow = op === 'c' || options.insertMode === 'insert';
   if (unchanged[0] !== undefined && isNewRow && !(options.isReplica && generationOf(record) !== undefined))
     throw new DataError(
-      `the event lacks the value of ${unchanged[0].name} for a new row: set REPLICA IDENTITY FULL on the source table and on each of its partitions`,
+      `the event lacks the value of ${unchanged[0].name} for a new row. To continue, set errors.tolerance=all until the task has passed it, and request a snapshot from the source. REPLICA IDENTITY FULL on the source table and on each of its partitions prevents this`,
     );
   if (keys.length + values.length === 0) throw new DataError('the record has no field to write');
   return { record, table, action: options.insertMode, keys, values, unchanged };

@@ -47,19 +47,23 @@ export const KEYS = {
   }),
   'insert.mode': string('insert', {
     valid: oneOfAnyCase('INSERT', 'MULTI', 'UPSERT', 'UPDATE'),
-    doc: 'The statement that writes a record. The value multi is the same as insert.',
+    doc: 'The statement that writes a record. The value multi is the same as insert. If unset, an update event fails the task.',
   }),
   'pk.mode': string('none', { valid: keyModes, doc: 'Where the primary key comes from.' }),
   'primary.key.mode': string(null, { valid: keyModes, doc: 'The same as pk.mode.' }),
   'pk.fields': list('', { doc: 'The fields of the primary key. Default: all.' }),
   'primary.key.fields': list(null, { doc: 'The same as pk.fields.' }),
-  'delete.enabled': bool(false, { doc: 'Tombstones and delete events delete their row.' }),
-  'truncate.enabled': bool(false, { doc: 'Truncate events empty their table.' }),
+  'delete.enabled': bool(false, {
+    doc: 'Tombstones and delete events delete their row. If unset, they fail the task.',
+  }),
+  'truncate.enabled': bool(false, {
+    doc: 'Truncate events empty their table. If unset, they fail the task.',
+  }),
   'auto.create': bool(false, { doc: "Creates a missing table from the record's schema." }),
   'auto.evolve': bool(false, { doc: "Adds and widens columns from the record's schema." }),
   'rounding.mode': string('auto', {
     valid: oneOf('auto', 'exact', 'round'),
-    doc: 'Whether a column may round a value: never (exact), always (round), or unless the type of the field changes (auto).',
+    doc: 'Whether a column may round a value: never (exact), always (round), or only the last digits of a float (auto).',
   }),
   'schema.evolution': string('none', {
     valid: oneOfAnyCase('NONE', 'BASIC'),
@@ -115,7 +119,14 @@ export interface Options {
   readonly offsetsStorage: string;
   readonly constraintWaitMs: number;
   readonly binaryMode: string | null;
+  /** The operations of change events for which the user has not chosen a behavior. */
+  readonly undecided: readonly string[];
+  /** Whether the user has accepted that a topic may lack its earlier records. */
+  readonly acceptsPartialTopics: boolean;
 }
+
+export const OFFSET_RESET_KEY = 'consumer.override.auto.offset.reset';
+const OPERATION_KEYS = { u: 'insert.mode', d: 'delete.enabled', t: 'truncate.enabled' };
 
 const KAFKA_KEY = ['__connect_topic', '__connect_partition', '__connect_offset'];
 const UNSUPPORTED = ['column.naming.strategy', 'table.naming.strategy', 'collection.naming.strategy'];
@@ -238,6 +249,10 @@ export function optionsOf(given: Config, { settings }: Pick<PluginContext, 'sett
     constraintWaitMs: config.constraintWaitMs,
     maxRows: Math.max(1, config.batchSize),
     binaryMode: config.binaryHandlingMode,
+    undecided: Object.entries(OPERATION_KEYS).flatMap(([op, key]) =>
+      config.replicaMode || key in settings ? [] : op,
+    ),
+    acceptsPartialTopics: OFFSET_RESET_KEY in settings,
   };
 }
 

@@ -19,8 +19,8 @@ type Check = (text: string, column: SizedType, fieldType: string | undefined) =>
 const among = (fieldType: string | undefined, ...types: string[]): string | undefined =>
   types.find((type) => type === fieldType);
 
-/** The positions of the first and last significant digit: 120.5 has 3 before the point and 1 after it. */
-function digitsOf(text: string): { before: number; after: number } | undefined {
+/** The significant digits, and the positions of the first and last: 120.5 has 3 before the point and 1 after it. */
+export function digitsOf(text: string): { digits: string; before: number; after: number } | undefined {
   const [, whole = '', fraction = '', exponent = '0'] =
     /^[+-]?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text) ?? [];
   const digits = whole + fraction;
@@ -29,7 +29,7 @@ function digitsOf(text: string): { before: number; after: number } | undefined {
   let end = digits.length;
   while (digits[end - 1] === '0') end--;
   const point = whole.length + Number(exponent);
-  return { before: point - first, after: end - point };
+  return { digits: digits.slice(first, end), before: point - first, after: end - point };
 }
 
 function integer(bits: number, ...types: string[]): Check {
@@ -43,6 +43,9 @@ function integer(bits: number, ...types: string[]): Check {
   };
 }
 
+/** Enough digits to identify each double. */
+const MAX_FLOAT_DIGITS = 17;
+
 /** `exactDigits` is the number of decimal digits that the type always preserves. */
 function float(exactDigits: number): Check {
   return (text, { type }, fieldType) => {
@@ -50,8 +53,10 @@ function float(exactDigits: number): Check {
     const stored = type === 'float4' ? Math.fround(Number(text)) : Number(text);
     if (fieldType === 'double precision')
       return stored === Number(text) ? undefined : { isRounded: true, wider: fieldType };
-    const digits = digitsOf(text);
-    if (digits === undefined || digits.before + digits.after <= exactDigits || String(stored) === text)
+    const { digits = '' } = digitsOf(text) ?? {};
+    if (digits.length <= exactDigits || String(stored) === text) return undefined;
+    // Such a text was printed from the stored float.
+    if (digits.length <= MAX_FLOAT_DIGITS && digitsOf(stored.toPrecision(digits.length))?.digits === digits)
       return undefined;
     return { isRounded: true, wider: among(fieldType, 'numeric', 'integer', 'bigint') && 'numeric' };
   };
@@ -65,6 +70,11 @@ const numeric: Check = (text, { modifier }) => {
   if (digits.before > ((modifier - 4) >> 16) - scale) return { isRounded: false, wider: 'numeric' };
   return digits.after > scale ? { isRounded: true, wider: 'numeric' } : undefined;
 };
+
+const money: Check = (text, { currency }) =>
+  currency && (digitsOf(text)?.after ?? 0) > currency.digits
+    ? { isRounded: true, wider: undefined }
+    : undefined;
 
 const date: Check = (text, _, fieldType) =>
   /\d[T ](?=\d\d?:)[0:.]*[1-9]/.test(text)
@@ -95,6 +105,7 @@ const CHECKS = new Map<string, Check>([
   ['float4', float(6)],
   ['float8', float(15)],
   ['numeric', numeric],
+  ['money', money],
   ['date', date],
   ['varchar', characters],
   ['bpchar', characters],
@@ -120,6 +131,10 @@ export function misfitOf(value: unknown, schema: Schema | undefined, column: Siz
     return undefined;
   }
   const fieldType = schema && sqlType(schema);
-  const misfit = check(parameterOf(value, schema, column) ?? '', column, fieldType);
+  const misfit = check(
+    parameterOf(value, schema, { type: column.type, isArray: false }) ?? '',
+    column,
+    fieldType,
+  );
   return misfit && schema === undefined ? { ...misfit, wider: undefined } : misfit;
 }

@@ -4,6 +4,7 @@ import type { SinkContext } from '../../core/connector.ts';
 import { DataError, RetriableError } from '../../core/errors.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import type { Options } from './config.ts';
+import { MISSING_ROW } from './copy-checks.ts';
 import { inSavepoint } from './database.ts';
 import { discardStatement, holdStatement, markHeld } from './held-rows.ts';
 import { deleteStaleConflicts, noteKeys } from './noted-keys.ts';
@@ -46,6 +47,8 @@ const CHECK: readonly Step[] = [
   { text: 'SET CONSTRAINTS ALL IMMEDIATE' },
   { text: 'SET CONSTRAINTS ALL DEFERRED' },
 ];
+
+const needsRow = ([row]: Run): boolean => row.needsRow === true && !row.isHeld;
 
 /** Writes rows in their order, and finds those that are bad or must wait. */
 export class RowWriter {
@@ -205,11 +208,12 @@ export class RowWriter {
   /** Writes the rows and checks deferred constraints. After a failure, none of the rows is written. */
   private async attempt(client: PostgresClient, rows: readonly Row[]): Promise<Failure | undefined> {
     const runs = runsOf(rows, this.options.maxRows);
+    const needsRows = runs.some(needsRow);
     const steps: Step[] = [
       { text: 'SAVEPOINT attempt' },
       ...runs.flatMap((run) => this.stepsOf(run)),
       ...CHECK,
-      { text: 'RELEASE attempt' },
+      ...(needsRows ? [] : [{ text: 'RELEASE attempt' }]),
     ];
     const counts: number[] = [];
     try {
@@ -221,6 +225,16 @@ export class RowWriter {
       if (sqlState(cause) === undefined || CONNECTION_STATE.test(sqlState(cause) ?? '')) throw cause;
       await client.query('ROLLBACK TO attempt; RELEASE attempt');
       return { cause, run: steps[counts.length]?.run };
+    }
+    if (needsRows) {
+      const { run } =
+        steps.find(({ run }, at) => run && needsRow(run) && (counts[at] ?? 0) < run.length) ?? {};
+      await client.query(`${run ? 'ROLLBACK TO attempt;' : ''} RELEASE attempt`);
+      if (run)
+        return {
+          run,
+          cause: this.options.isReplica ? new RetriableError(MISSING_ROW) : new Error(MISSING_ROW),
+        };
     }
     // A replica's snapshot sends the missing rows.
     if (this.options.isReplica) return undefined;

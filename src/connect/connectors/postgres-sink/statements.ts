@@ -16,6 +16,8 @@ export interface Row {
   readonly tableColumns?: ReadonlyMap<string, unknown>;
   /** Whether the change applies to a replica's held rows instead of the table. */
   readonly isHeld?: boolean;
+  /** Whether the update must find its row, because it lacks a value. */
+  readonly needsRow?: boolean;
   /** Whether an upsert also assigns the key, because equal keys can be spelled differently. */
   readonly assignsKey?: boolean;
 }
@@ -41,6 +43,7 @@ function isSameStatement(a: Row, b: Row): boolean {
     !b.isHeld &&
     a.table === b.table &&
     a.action === b.action &&
+    a.needsRow === b.needsRow &&
     a.keyCount === b.keyCount &&
     a.columns.length === b.columns.length &&
     a.columns.every((column, at) => column === b.columns[at])

@@ -8,6 +8,8 @@ import { extensionText } from './extension-types.ts';
 export interface ColumnType {
   readonly type: string;
   readonly isArray: boolean;
+  /** For `money`, the decimal places and the decimal point of the server's `lc_monetary`. */
+  readonly currency?: { readonly digits: number; readonly point: string } | null;
 }
 
 interface LogicalType {
@@ -155,13 +157,14 @@ function element(text: string | null): string {
 function arrayText(
   items: readonly unknown[],
   schema: Schema | undefined,
-  type: string,
+  column: ColumnType,
   binaryMode: string | null,
 ): string {
+  const ofElement = { ...column, isArray: false };
   const texts = items.map((item) =>
-    Array.isArray(item) && !type.startsWith('json')
-      ? arrayText(item, schema?.items, type, binaryMode)
-      : element(parameterOf(item, schema?.items, { type, isArray: false }, binaryMode)),
+    Array.isArray(item) && !column.type.startsWith('json')
+      ? arrayText(item, schema?.items, column, binaryMode)
+      : element(parameterOf(item, schema?.items, ofElement, binaryMode)),
   );
   return `{${texts.join(',')}}`;
 }
@@ -186,17 +189,33 @@ function byteaText(text: string, schema: Schema | undefined, binaryMode: string 
   );
 }
 
+/** Where the decimal point is a comma, PostgreSQL ignores a point as a thousands separator. Other text is left to its locale. */
+function moneyText(value: unknown, schema: Schema | undefined, point: string): string {
+  const text = parameterOf(value, schema, { type: 'money', isArray: false }) ?? '';
+  if (typeof value === 'string' && /^\s*[+-]?[1-9]\d{0,2}\.\d{3}\s*$/.test(text))
+    throw new DataError(
+      "in the server's lc_monetary, a point before three digits can also separate thousands: if it is a decimal point, Cast the field to float64",
+    );
+  if (/^\s*[+-]?\d*\.\d*\s*$/.test(text)) return text.replace('.', point);
+  if (!/\d\.(?!\d{3}(?!\d))\d/.test(text)) return text;
+  throw new DataError(
+    `the server's lc_monetary has the decimal point "${point}": send the amount as a plain number`,
+  );
+}
+
 const NUMBER_TYPE = /^(?:int[248]|float[48])$/;
 
 /** The text that PostgreSQL parses as a value of the column. Throws if there is none. */
 export function parameterOf(
   value: unknown,
   schema: Schema | undefined,
-  { type, isArray }: ColumnType,
+  column: ColumnType,
   binaryMode: string | null = null,
 ): string | null {
+  const { type, isArray, currency } = column;
   if (value === null || value === undefined) return null;
-  if (isArray && Array.isArray(value)) return arrayText(value, schema, type, binaryMode);
+  if (isArray && Array.isArray(value)) return arrayText(value, schema, column, binaryMode);
+  if (currency && currency.point !== '.') return moneyText(value, schema, currency.point);
   const extension = extensionText(value, type);
   if (extension !== undefined) return extension;
   const logical = LOGICAL.get(schema?.name);

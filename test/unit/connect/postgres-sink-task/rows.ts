@@ -1,26 +1,82 @@
 import assert from 'node:assert/strict';
 import { REUSED_KEY_HEADER } from '../../../../src/connect/connectors/postgres/delete-headers.ts';
 import { REPEATED_HEADER } from '../../../../src/connect/connectors/postgres/replica-protocol.ts';
-import { matchAll, withSink } from '../../../support/connect/postgres-sink-bed.ts';
+import {
+  SNAPSHOT_PENDING_HEADER,
+  UNAVAILABLE,
+} from '../../../../src/connect/connectors/postgres/unchanged-values.ts';
+import { type Fields, matchAll, type SinkBed, withSink } from '../../../support/connect/postgres-sink-bed.ts';
 
 const PLAIN = { 'offsets.storage': 'kafka' };
 const UPSERT = { ...PLAIN, 'insert.mode': 'upsert', 'pk.mode': 'record_key', 'delete.enabled': 'true' };
 const U = { topic: 'u' };
 
+const ACCEPTS_GAPS = { 'consumer.override.auto.offset.reset': 'earliest' };
+
+const event = (bed: SinkBed, op: string, after?: Fields) =>
+  bed.record({
+    key: after && { id: after['id'] },
+    value: { op, after, source: { connector: 'postgresql' } },
+  });
+
 export function rowTests(): void {
-  withSink('ignored deletes and truncations get one warning, unless the setting is explicit', async (bed) => {
-    const records = () => [
-      bed.row(1),
-      bed.row(2),
-      bed.record({ value: { op: 't', source: { connector: 'postgresql' } } }),
-    ];
-    await bed.open({ ...PLAIN, 'delete.enabled': 'false', 'truncate.enabled': 'false' });
-    await bed.put(records());
-    matchAll(bed.warnings);
-    await bed.open(PLAIN);
-    await bed.put(records());
-    matchAll(bed.warnings, /delete.enabled/, /truncate.enabled/);
-    matchAll(bed.progress.report().warnings ?? [], /truncate.enabled/, /delete.enabled/);
+  withSink('an update, delete or truncation fails the task until its setting is chosen', async (bed) => {
+    await bed.sql('CREATE TABLE t (id int, body text)');
+    const cases = [
+      [event(bed, 'u', { id: 1 }), 'insert.mode', 'insert'],
+      [bed.row(1), 'delete.enabled', 'false'],
+      [event(bed, 't'), 'truncate.enabled', 'false'],
+    ] as const;
+    for (const [record, key, value] of cases) {
+      await bed.open(PLAIN);
+      await assert.rejects(bed.put([record]), { name: 'Error', message: new RegExp(`set ${key}=${value}`) });
+      await bed.open({ ...PLAIN, [key]: value });
+      await bed.put([record]);
+    }
+    await bed.has('t', '1 null');
+    await bed.open({ ...PLAIN, 'pk.mode': 'kafka', 'table.name.format': 'log', 'auto.create': 'true' });
+    await bed.put([bed.row(1, {}), bed.row(1)]);
+    assert.deepEqual([await bed.sql('SELECT id FROM log'), bed.progress.report().skipped], [['1'], 1]);
+  });
+
+  withSink('a truncation is not applied if other partitions may have newer rows', async (bed) => {
+    await bed.sql('CREATE TABLE t (id int); INSERT INTO t VALUES (1)');
+    bed.partitionCount = 2;
+    await bed.open({ ...PLAIN, 'truncate.enabled': 'true' });
+    await assert.rejects(bed.put([event(bed, 't')]), /newer rows from the topic's other partitions/);
+    await bed.has('t', '1');
+  });
+
+  withSink('no copy is created from change events whose start Kafka has deleted', async (bed) => {
+    const settings = { ...UPSERT, 'auto.create': 'true' };
+    const plain = bed.row(1, {});
+    const unwrapped = {
+      ...plain,
+      valueSchema: { type: 'struct', ...plain.valueSchema, name: 'shop.t.Value' },
+    } as const;
+    bed.logStart = 5;
+    await bed.open(settings);
+    await assert.rejects(bed.put([unwrapped]), /would lack rows. Request a snapshot/);
+    await bed.put([bed.row(1, {}, U)]);
+    await bed.open({ ...settings, ...ACCEPTS_GAPS });
+    await bed.put([unwrapped]);
+    await bed.has('t', '1');
+  });
+
+  withSink('an update without its large value needs its row, unless a snapshot follows', async (bed) => {
+    await bed.sql(
+      "CREATE TABLE t (id int PRIMARY KEY, n int, body text); INSERT INTO t VALUES (1, 0, 'large')",
+    );
+    const settings = { ...UPSERT, 'offsets.storage': 'database' };
+    const update = (id: number) => event(bed, 'u', { id, n: 1, body: UNAVAILABLE });
+    await bed.open(settings);
+    await bed.put([update(1), { ...update(2), headers: [{ key: SNAPSHOT_PENDING_HEADER, value: 'true' }] }]);
+    const rest = [update(1), update(3)];
+    await assert.rejects(bed.put(rest), /does not have its row.*Request a snapshot/);
+    await bed.has('t', '1 1 large', '2 1 null');
+    await bed.open({ ...settings, ...ACCEPTS_GAPS });
+    await bed.put(rest);
+    await bed.has('t', '1 1 large', '2 1 null', '3 1 null');
   });
 
   withSink('the error for a plain int64 in a timestamp column names unix.precision', async (bed) => {
@@ -108,14 +164,15 @@ export function rowTests(): void {
     await bed.has('u', '2');
   });
 
-  withSink('a rounded column is in the status until its type changes', async (bed) => {
-    await bed.sql('CREATE TABLE t (id int, n numeric(4, 1))');
+  withSink('a value that its column would round is written once the type has changed', async (bed) => {
+    await bed.sql('CREATE TABLE t (id int, n numeric(4, 1), m money)');
     await bed.open({ ...PLAIN, 'auto.evolve': 'true' });
-    await bed.put([bed.row(1, { n: '1.26' })]);
-    assert.deepEqual(bed.failing(), ['public.t.n']);
+    const records = [bed.row(1, { n: '1.26', m: '19.99' }), bed.row(2, { m: '0.0049' })];
+    await bed.put(records);
+    matchAll(bed.calls, /^reject 0: .*numeric\(4,1\) would round/, /^reject 1: .*money would round/);
     await bed.sql('ALTER TABLE t ALTER n TYPE numeric');
-    await bed.put([bed.row(2, { n: '1.26' })]);
-    await bed.has('t', '1 1.3', '2 1.26');
+    await bed.put(records);
+    assert.deepEqual(await bed.sql('SELECT id, n, m::numeric FROM t'), ['1 1.26 19.99']);
   });
 
   withSink('a field whose type changes widens its column', async (bed) => {

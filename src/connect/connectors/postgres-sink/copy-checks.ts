@@ -1,0 +1,75 @@
+/**
+ * Stops the sink before a table would differ from its source. The records are valid and a setting is missing, so these errors are
+ * not DataErrors, which `errors.tolerance=all` would skip.
+ */
+import type { SinkPartitionControl } from '../../core/connector.ts';
+import type { SinkRecord } from '../../core/record.ts';
+import { SNAPSHOT_PENDING_HEADER } from '../postgres/unchanged-values.ts';
+import { type Change, isEnvelope, operationOf } from './changes.ts';
+import { OFFSET_RESET_KEY, type Options } from './config.ts';
+import { partitionOf } from './pending-records.ts';
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  u: 'is an update. To apply updates, set insert.mode=upsert and pk.mode=record_key, and give the table that primary key. To add a row for each, set insert.mode=insert',
+  d: 'is a delete. To apply deletes, set delete.enabled=true and pk.mode=record_key. To keep the rows, set delete.enabled=false',
+  t: 'is a truncate event. To empty the table too, set truncate.enabled=true. To keep its rows, set truncate.enabled=false',
+};
+
+const SNAPSHOT_REMEDY = `Request a snapshot from the source, and set ${OFFSET_RESET_KEY}=earliest to continue`;
+
+export const MISSING_ROW = `an update lacks an unchanged large value, and the table does not have its row, as after compaction or retention. ${SNAPSHOT_REMEDY}. REPLICA IDENTITY FULL on the source table prevents this`;
+
+const placeOf = ({ original }: SinkRecord): string =>
+  `the record at offset ${original.offset} of ${partitionOf(original)}`;
+
+/** A truncate event is in one partition, so it has no order with the records of the others. */
+export function isUnorderedTruncate(
+  record: SinkRecord,
+  partitions: SinkPartitionControl | undefined,
+): boolean {
+  return operationOf(record) === 't' && (partitions?.partitionCount?.(record.original.topic) ?? 1) > 1;
+}
+
+export function checkOperation(
+  record: SinkRecord,
+  options: Options,
+  partitions: SinkPartitionControl | undefined,
+): void {
+  const op = operationOf(record);
+  if (op === undefined || options.isReplica) return;
+  const isUndecided = options.undecided.includes(op) && options.keyMode !== 'kafka';
+  if ((isUndecided || options.truncates) && isUnorderedTruncate(record, partitions))
+    throw new Error(
+      `${placeOf(record)} is a truncate event, which could also remove newer rows from the topic's other partitions. Set truncate.enabled=false to keep the rows. To remove them afterwards, set replica.mode=true on the sink in place of that, and then on the source`,
+    );
+  if (isUndecided) throw new Error(`${placeOf(record)} ${REMEDIES[op]}`);
+}
+
+/** Call it before the change creates its table. `first` is the first record of its partition in the batch. */
+export async function checkTopicIsWhole(
+  { record, table }: Change,
+  first: SinkRecord,
+  options: Options,
+  partitions: SinkPartitionControl | undefined,
+): Promise<void> {
+  if (!options.creates || options.isReplica || options.acceptsPartialTopics || options.keyMode === 'kafka')
+    return;
+  // An unwrapped change event keeps the name of its row's schema.
+  const isChange = isEnvelope(record.value) || record.valueSchema?.name?.endsWith('.Value');
+  // A topic can have several tables, and a sink that has stored an offset has missed no event of a new one.
+  if (!isChange || partitions === undefined || partitions.checkpoint(first.original).stored !== undefined)
+    return;
+  const { topic } = record.original;
+  for (let partition = 0; partition < (partitions.partitionCount?.(topic) ?? 1); partition++) {
+    if (await partitions.startOffset?.({ topic, partition, offset: 0 }))
+      throw new Error(
+        `Kafka has deleted the first events of ${topic}, so the new table ${table} would lack rows. ${SNAPSHOT_REMEDY}`,
+      );
+  }
+}
+
+/** Whether an upsert would store null for a large value if the table lacked the row, and no snapshot is known to follow. */
+export function needsExistingRow({ action, unchanged, record }: Change, options: Options): boolean {
+  if (action !== 'upsert' || unchanged.length === 0 || options.acceptsPartialTopics) return false;
+  return options.keyMode !== 'kafka' && !record.headers?.some(({ key }) => key === SNAPSHOT_PENDING_HEADER);
+}
