@@ -65,7 +65,8 @@ export class Capture {
       { ...postgresSource, open: (config, context) => postgresSource.open(config, withOffsets(context)) },
       {
         ...sourceSettings(this.postgres),
-        'table.include.list': `${schema}\\..*`,
+        'table.include.list': '',
+        'schema.include.list': schema,
         'publication.autocreate.mode': 'filtered',
         'publish.via.partition.root': 'true',
         'publication.name': schema,

@@ -26,8 +26,14 @@ import { captureSettings, DEBEZIUM, putConnector, taskStatus, topicReader } from
 import { BEFORE_SNAPSHOT, CHANGES, VARIANTS } from '../connect/capture-workload.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
-/** Our connector has another default, which keeps nulls. */
-const DEBEZIUM_DEFAULTS = { 'value.converter.replace.null.with.default': 'true' };
+/** Our connector has other defaults, which keep values or stop. Debezium ignores `replica.mode`. */
+const DEBEZIUM_DEFAULTS = {
+  'value.converter.replace.null.with.default': 'true',
+  'skipped.operations': 't',
+  'interval.handling.mode': 'numeric',
+  'unavailable.value.placeholder': '__debezium_unavailable_value',
+  'replica.mode': 'false',
+};
 
 interface Side {
   readonly bootstrap: string;

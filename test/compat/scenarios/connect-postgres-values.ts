@@ -33,6 +33,8 @@ const MIGRATIONS: [string, boolean][] = [
   ['ALTER TABLE m ALTER v SET DEFAULT 3, ALTER v SET NOT NULL', false],
   ['ALTER TABLE m RENAME v TO w', true],
   ['ALTER TABLE m DROP g, ADD g int', true],
+  ['ALTER TABLE m ADD a int', true],
+  ['ALTER TABLE m ADD v int', true],
   ["CREATE TYPE state AS ENUM ('open'); ALTER TABLE m ADD states state[]", false],
   ["ALTER TYPE state ADD VALUE 'new' BEFORE 'open'", false],
   ["ALTER TYPE state RENAME VALUE 'open' TO 'pending'", true],

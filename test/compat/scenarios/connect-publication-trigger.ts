@@ -220,8 +220,10 @@ async function warnsOfOwner(postgres: Postgres): Promise<void> {
 
 async function followsMigrations(postgres: Postgres, version: number): Promise<void> {
   await using app = await application(postgres);
-  const generated = `${keyed('t')} ALTER TABLE t REPLICA IDENTITY FULL, ADD n int GENERATED ALWAYS AS (id) STORED`;
-  const migrations: typeof MIGRATIONS = [...MIGRATIONS, [generated, version < 18 ? 't' : '']];
+  const generated = `${keyed('t')} ALTER TABLE t REPLICA IDENTITY FULL, ADD n int GENERATED ALWAYS AS (id)`;
+  const migrations: (typeof MIGRATIONS)[number][] = [...MIGRATIONS, [`${generated} STORED`, 't']];
+  // A publication cannot send a virtual column, so the identity would make the table unwritable.
+  if (version >= 18) migrations.push([`${generated} VIRTUAL`, '']);
   for (const [migration, leaves, roots = leaves] of migrations) {
     await assert.doesNotReject(app.sql(`BEGIN; ${migration}; DELETE FROM t`), migration);
     assert.deepEqual(

@@ -112,10 +112,9 @@ async function usersPublication({ name, sql, put, shows, publishes, receives }: 
   await publishes('ours,theirs');
   await receives('theirs', 'r2');
   await sql('CREATE TABLE keyless (id int)');
-  await put({ ...mode, 'table.include.list': `${name}.keyless,orders` });
+  await put({ ...mode, 'table.include.list': `${name}.keyless,orders`, 'skipped.operations': 'u,d' });
   await publishes('theirs');
   await shows(/No table matches orders/);
-  await shows(/keyless (?:is not in the publication|are not captured)/);
   await sql('DELETE FROM keyless');
   const [row] = await sql(
     `SELECT obj_description(oid) AS text FROM pg_publication WHERE pubname = '${name}'`,
@@ -130,13 +129,11 @@ async function partitions({ name, sql, put, shows, publishes, receives }: Captur
     'publication.autocreate.mode': 'filtered',
     'table.include.list': `${name}.tree,${name}.whole`,
   };
-  await put(own);
+  await assert.rejects(put(own), /Updates and deletes of \w+.whole cannot be captured/);
+  const autoset = { ...own, 'replica.identity.autoset.values': `${name}.whole:FULL` };
+  await put(autoset);
   await shows(/one is not in the publication/);
-  await put({
-    ...own,
-    'publish.via.partition.root': 'true',
-    'replica.identity.autoset.values': `${name}.whole:FULL`,
-  });
+  await put({ ...autoset, 'publish.via.partition.root': 'true' });
   await publishes('one,whole');
   await sql(`CREATE TABLE two PARTITION OF tree FOR VALUES IN (2); INSERT INTO tree VALUES (1), (2);
     DELETE FROM tree WHERE id = 2; INSERT INTO whole VALUES (1); DELETE FROM whole`);
@@ -250,7 +247,7 @@ async function administrator({
 async function generatedColumn({ name, sql, put, shows, receives }: Capture): Promise<void> {
   await sql(`CREATE TABLE items (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (id * 2) STORED);
     CREATE PUBLICATION ${name} FOR TABLE items`);
-  await put({ 'replica.identity.autoset.values': `${name}.items:FULL` });
+  await put({ 'replica.identity.autoset.values': `${name}.items:FULL`, 'column.exclude.list': '.*twice' });
   await sql('INSERT INTO items VALUES (1); DELETE FROM items');
   await receives('items', 'd1');
   const refuses = await sql(`SELECT WHERE current_setting('server_version_num')::int >= 180000`);

@@ -26,10 +26,24 @@ function mask(object: Record<string, unknown>, names: readonly string[]): void {
   for (const name of names) object[name] &&= 'masked';
 }
 
+type Row = Record<string, unknown>;
+
+/** Our `timetz` keeps its offset, and Debezium's is the same time in UTC. */
+function timesToUtc(row: Row): void {
+  for (const [name, value] of Object.entries(row)) {
+    const [, time, fraction = '', offset] = /^([\d:]{8})(\.\d+)?([+-][\d:]{5})$/.exec(`${value}`) ?? [];
+    if (time)
+      row[name] = `${new Date(`2000-01-01T${time}${offset}`).toISOString().slice(11, 19)}${fraction}Z`;
+  }
+}
+
 export function comparedEvent(key: Buffer | null, value: Buffer | null): ComparedEvent {
   const parse = (bytes: Buffer | null): unknown => bytes && parseKeepingDigits(bytes.toString());
-  const event = parse(value) as { payload: { source: Record<string, unknown> } } | null;
+  const event = parse(value) as {
+    payload: Record<'source', Row> & Partial<Record<'before' | 'after', Row>>;
+  } | null;
   if (event !== null) {
+    for (const row of [event.payload.before, event.payload.after]) timesToUtc(row ?? {});
     mask(event.payload, TIMES);
     mask(event.payload.source, [...TIMES, 'version', 'sequence', 'txId', 'lsn']);
   }

@@ -50,6 +50,7 @@ function stateOf(tables: Record<string, boolean>, publication: Partial<Publicati
     relations: new Map(relations.map((each) => [each.oid, each])),
     main: main as Publication,
     inserts: undefined,
+    supportsGenerated: false,
   };
 }
 

@@ -12,7 +12,10 @@ import {
   settingProblems,
   settingWarnings,
 } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
-import { reportUnusedColumnFilters } from '../../../src/connect/connectors/postgres-source/tables/column-filters.ts';
+import {
+  readFilteredColumns,
+  reportUnusedColumnFilters,
+} from '../../../src/connect/connectors/postgres-source/tables/column-filters.ts';
 import { parseConfig, type Settings } from '../../../src/connect/core/config.ts';
 import type { Plugin } from '../../../src/connect/core/plugin-finder.ts';
 import type { SinkRecord } from '../../../src/connect/core/record.ts';
@@ -114,7 +117,8 @@ it('a column pattern that matches nothing is reported in the status', async () =
   const client = { query: async () => ({ rows: [{ ...USERS, columns: ['id', 'secret'] }] }) };
   const progress = { of: (key: string) => ({ failed: (error: string) => errors.push(`${key}: ${error}`) }) };
   const config = sourceConfig({ 'column.exclude.list': 'public.users.secret,users.id' });
-  await reportUnusedColumnFilters(client as never, config, { log: { warn() {} }, progress } as never);
+  const names = await readFilteredColumns(client as never, config);
+  reportUnusedColumnFilters(names, config, { log: { warn() {} }, progress } as never);
   assert.match(errors.join(), /^column\.exclude\.list: No column matched users\.id when/);
 });
 

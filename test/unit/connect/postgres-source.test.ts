@@ -90,7 +90,8 @@ async function streamed(start: Position, settings = {}): Promise<SourceRecord[]>
   return changes.toEvents(entries, 1);
 }
 
-for (const { settings, events } of recording.runs) {
+for (const { settings: own, events } of recording.runs) {
+  const settings: Record<string, string> = { 'skipped.operations': 't', ...own };
   it(`events equal Debezium's in the configuration ${settings['topic.prefix']}`, async () => {
     const config = configOf(settings);
     const rows = recording.snapshot
@@ -220,18 +221,18 @@ it('the snapshot and the stream have the same key, and never part of one', async
       name,
       keyIndex,
       typeOid: 23,
-      isGenerated: isGenerated && name === 'b',
+      generated: isGenerated && name === 'b' ? 's' : '',
     }));
     const query = async (sql: string) => ({ rows: sql.includes('pg_attribute') ? attributes : [] });
     const catalog = new Catalog({ query } as unknown as PostgresClient);
-    const columns = attributes.filter((each) => !each.isGenerated);
+    const columns = attributes.filter((each) => !each.generated);
     const relation = {
       replicaIdentity: 'default',
       keyColumns,
       columns,
     } as unknown as Pgoutput.MessageRelation;
     return [
-      (await catalog.describeTable({} as CatalogTable)).key,
+      (await catalog.describeTable({ generatedKinds: '' } as CatalogTable)).key,
       (await catalog.describeRelation(relation)).key,
     ];
   };
@@ -272,44 +273,58 @@ it('refuses unsupported options and unsafe names by key', () => {
   );
 });
 
-function reporting(type: string, settings = {}, omitted: string[] = []) {
-  const warnings: string[] = [];
-  const columns = Object.entries({ id: 'int4', a: type }).map(([name, of]) => ({
-    name,
-    type: { name: of, modifier: -1 },
-    isOptional: true,
-    default: null,
-  }));
-  const config = { ...configOf(settings), warn: (text: string) => void warnings.push(text) };
-  return {
-    warnings,
-    config,
-    events: new TableEvents({ schema: 's', name: 't', columns, key: ['id'], omitted }, config),
-  };
+/** The table s.t (id, a), for a connector that has only these settings. */
+function withDefaults(type: string, settings = {}, modifier = -1) {
+  const element = type.startsWith('_') && { element: { name: type.slice(1), modifier } };
+  const columns = [
+    { name: 'id', type: { name: 'int4', modifier: -1 } },
+    { name: 'a', type: { name: type, modifier, ...element } },
+  ].map((column) => ({ ...column, isOptional: true, default: null }));
+  const config = { ...configOf(settings), isUnset: (key: string) => !(key in settings) };
+  return { config, events: new TableEvents({ schema: 's', name: 't', columns, key: ['id'] }, config) };
 }
 
-it('the source warns only of values that lose something', () => {
-  for (const [type, whole, lossy] of [
-    ['interval', 'P1DT5M', 'P1M'],
-    ['timetz', '10:00:00+00', '10:00:00+00:30'],
-    ['varbit', '1100', '0011'],
-  ] as const)
-    for (const isReplica of [false, true]) {
-      const { events, warnings } = reporting(type, { 'replica.mode': `${isReplica}` });
-      events.insert({ id: '1', a: whole }, ORIGIN);
-      assert.equal(warnings.length, 0, type);
-      events.insert({ id: '1', a: lossy }, ORIGIN);
-      assert.equal(warnings.length, isReplica ? 0 : 1, type);
-    }
+const afterOf = (record?: SourceRecord) => (record?.value as { after: { a: unknown } } | undefined)?.after.a;
+
+it('the source stops only at a value that its event would change, until the user decides', () => {
+  for (const [type, whole, changed, key, ...values] of [
+    ['interval', 'P1DT5M', 'P1M', 'interval.handling.mode', 'string', 'numeric'],
+    ['_interval', '{PT1M}', '{PT1M,P-1Y}', 'interval.handling.mode', 'string', 'numeric'],
+    ['varbit', '1100', '0011', 'replica.mode', 'true', 'false'],
+    ['_int4', '{1}', '[0:0]={1}', 'replica.mode', 'true', 'false'],
+  ] as const) {
+    const { events } = withDefaults(type);
+    assert.ok(afterOf(events.insert({ id: '1', a: whole }, ORIGIN)));
+    assert.throws(
+      () => events.insert({ id: '1', a: changed }, ORIGIN),
+      new RegExp(`s.t.a.*${key}=${values[0]}`),
+    );
+    for (const value of values)
+      assert.ok(afterOf(withDefaults(type, { [key]: value }).events.insert({ id: '1', a: changed }, ORIGIN)));
+  }
 });
 
-it('the source warns of a generated column unless it is excluded', () => {
-  assert.match(reporting('text', {}, ['g']).warnings.join(), /generated column s.t.g/);
-  assert.deepEqual(reporting('text', { 'column.exclude.list': 's.t.g' }, ['g']).warnings, []);
+it('a time keeps its offset', () => {
+  const { events } = withDefaults('timetz');
+  assert.deepEqual(
+    ['10:00:00+00', '10:00:00.5+02', '24:00:00-05:30'].map((a) =>
+      afterOf(events.insert({ id: '1', a }, ORIGIN)),
+    ),
+    ['10:00:00Z', '10:00:00.5+02:00', '24:00:00-05:30'],
+  );
 });
 
-it("a null in a partition's old row does not replace a large value, and a skipped TRUNCATE is reported", async () => {
-  const { events, config, warnings } = reporting('text');
+it('an unchanged large value is a placeholder, or stops the source if its type has none', () => {
+  const unchanged = (type: string, settings = {}) =>
+    afterOf(withDefaults(type, settings).events.update(null, { id: '1' }, ORIGIN)[0]);
+  for (const type of ['_float4', '_float8', 'vector'])
+    assert.deepEqual(unchanged(type), [...Buffer.from('__debezium_unavailable_value')]);
+  assert.throws(() => unchanged('geometry'), /s.t.a, whose type has no placeholder/);
+  assert.equal(unchanged('geometry', { 'unavailable.value.placeholder': 'x' }), null);
+});
+
+it("a null in a partition's old row does not replace a large value, and a TRUNCATE is sent", async () => {
+  const { events, config } = withDefaults('text');
   const parse = await pgoutputParser();
   const entries = [
     `42 ${'00'.repeat(19)}01`,
@@ -320,7 +335,8 @@ it("a null in a partition's old row does not replace a large value, and a skippe
     '54 00000001 00 00000001',
   ].map((hex) => ({ lsn: 1n, message: parse(Buffer.from(hex.replaceAll(' ', ''), 'hex')) }));
   const changes = new Changes(config, { commitLsn: 0n }, async () => events.table, reportsOf(config));
-  const created = (await changes.toEvents(entries, 1)).at(-1)?.value as { after: unknown };
-  assert.deepEqual(created.after, { id: 2, a: '__debezium_unavailable_value' });
-  assert.match(warnings.join(), /large values of s.t.a .*TRUNCATE of s.t/);
+  const [created, truncated] = (await changes.toEvents(entries, 1))
+    .slice(-2)
+    .map(({ value }) => value as { op: string; after: unknown });
+  assert.deepEqual([created?.after, truncated?.op], [{ id: 2, a: '__debezium_unavailable_value' }, 't']);
 });

@@ -40,7 +40,12 @@ function connector(settings = {}, isOutbox = false) {
     const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings, ...more }), isOutbox };
     const log = { info() {}, warn: (text: string) => warnings.push(text) } as unknown as Log;
     const { progress } = reportsOf(config);
-    const states = new TableStates(config, { offset: ({ table }) => offsets.get(table), log, progress });
+    const states = new TableStates(config, {
+      offset: ({ table }) => offsets.get(table),
+      log,
+      progress,
+      settings,
+    });
     states.reconcile(table ? [{ ...ITEMS, ...table } as TracedTable] : [], { isContinued: states.isStored });
     return states;
   };

@@ -6,6 +6,7 @@ import {
   CAPTURE_KEYS,
   settingProblems,
 } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { HiddenColumns } from '../../../src/connect/connectors/postgres-source/settings/hidden-columns.ts';
 import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/stream/changes.ts';
 import {
   type TableDescription,
@@ -147,6 +148,40 @@ it('a mask covers the old row, the new row, nulls and the default, and precedes 
     default: '***',
   });
   assert.throws(() => new TableEvents(described('t', 'int8'), config), /only strings can be masked/);
+});
+
+it('a key shows no masked, excluded or truncated value, and is never part of the configured one', () => {
+  const table = { ...described('t', 'text'), key: ['v'] };
+  const cases: [object, RegExp][] = [
+    [{ 'column.mask.with.3.chars': 's.t.v' }, /s.t.v is masked.*message.key.columns/],
+    [{ 'column.exclude.list': 's.t.v' }, /s.t.v is excluded/],
+    [{ 'column.truncate.to.2.chars': 's.t.v' }, /s.t.v is truncated/],
+  ];
+  for (const [settings, pattern] of cases) {
+    assert.throws(() => inserted(settings, table, 'secret'), pattern);
+    assert.deepEqual(inserted({ ...settings, 'message.key.columns': 's.t:id' }, table, 'secret').key, {
+      id: 1,
+    });
+  }
+  assert.deepEqual(inserted({ 'column.truncate.to.9.chars': '.*' }, table, 'short').key, { v: 'short' });
+  assert.throws(() => inserted({ 'message.key.columns': 's.t:id,w' }, table, 'a'), /the same key/);
+});
+
+it('a hidden column is recognized under another name, but its neighbors are not', () => {
+  const check = (name: string, columns: Record<string, number | undefined>, patterns = [/^s\.t\.ssn$/]) => {
+    const hidden = new HiddenColumns(patterns, 'db');
+    hidden.restore([[7, 2, 's.t.ssn']]);
+    const numbered = Object.entries(columns).map(([column, number]) => ({ name: column, number }));
+    hidden.check({ oid: 7, schema: 's', name, columns: numbered }, () => true);
+    return hidden.of(7);
+  };
+  assert.throws(() => check('t', { id: 1, tax: 2 }), /s.t.tax is the same column/);
+  assert.throws(() => check('u', { id: 1, ssn: 2 }), /s.u.ssn is the same column/);
+  assert.throws(() => check('t', { id: 1, tax: undefined, note: 3 }), /s.t.tax may be the same column/);
+  assert.deepEqual(check('t', { id: 1, tax: 2 }, [/ssn|tax/]), [[7, 2, 's.t.tax']]);
+  assert.deepEqual(check('t', { id: 1, tax: 2 }, [/other/]), []);
+  assert.deepEqual(check('t', { id: undefined, ssn: undefined, note: undefined }), [[7, 2, 's.t.ssn']]);
+  assert.deepEqual(check('t', { id: 1, note: 3, later: undefined }), [[7, 2, 's.t.ssn']]);
 });
 
 it('hash masks have the length of the column, and version 1 hashes the serialized Java string', () => {

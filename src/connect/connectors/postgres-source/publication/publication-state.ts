@@ -27,8 +27,10 @@ export interface Relation extends TableName {
   readonly hasRowSecurity: boolean;
   /** Null if the role can read no column. */
   readonly unreadableColumns: readonly string[] | null;
+  /** The generated columns that the main publication does not send without a column list. */
+  readonly omittedColumns: readonly string[];
   readonly key: readonly string[] | null;
-  /** Whether its events have a key, which needs one without generated columns. */
+  /** Whether its events have a key, which needs one without such columns. */
   readonly hasEventKey: boolean;
 }
 
@@ -44,6 +46,8 @@ export interface Publication {
   readonly name: string;
   readonly isForAllTables: boolean;
   readonly isViaRoot: boolean;
+  /** Whether it sends stored generated columns. */
+  readonly hasGenerated: boolean;
   readonly isOwned: boolean;
   readonly needsIdentity: boolean;
   readonly comment: string | null;
@@ -67,6 +71,8 @@ interface Trigger {
 }
 
 export interface PublicationState {
+  /** Whether the server can publish stored generated columns, which needs version 18. */
+  readonly supportsGenerated: boolean;
   readonly relations: ReadonlyMap<number, Relation>;
   /** The publication that `publication.name` names. */
   readonly main: Publication | undefined;
@@ -88,6 +94,10 @@ const UNPUBLISHED_COLUMNS = `SELECT FROM pg_attribute WHERE attrelid = c.oid AND
 export const STAYS_WRITABLE = `(NOT (main.pubupdate OR main.pubdelete) OR (relreplident = 'f' OR i.indexrelid IS NOT NULL)
   AND NOT EXISTS (${UNPUBLISHED_COLUMNS} AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))))`;
 
+/** Whether the publication `main` sends a column. If it is missing, the connector creates one that sends all that it can. */
+const IS_SENT = `(attgenerated = '' OR attgenerated = 's' AND current_setting('server_version_num')::int >= 180000
+  AND to_jsonb(main) ->> 'pubgencols' IS DISTINCT FROM 'n')`;
+
 // No query here waits for a table lock, as pg_publication_tables and pg_get_expr do.
 const relationsQuery = (mainLiteral: string): string => `
   SELECT c.oid, nspname AS schema, relname AS name, relnamespace AS namespace, relkind = 'p' AS "isPartitioned",
@@ -102,12 +112,13 @@ const relationsQuery = (mainLiteral: string): string => `
          CASE WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN NULL
               WHEN has_table_privilege(c.oid, 'SELECT') THEN '{}'
               WHEN has_any_column_privilege(c.oid, 'SELECT') THEN ARRAY(
-                SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND attgenerated = ''
+                SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND ${IS_SENT}
                 AND NOT has_column_privilege(c.oid, attnum, 'SELECT')) END AS "unreadableColumns",
+         ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped AND NOT ${IS_SENT}) AS "omittedColumns",
          key, coalesce(is_stored, false) AS "hasEventKey"
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   LEFT JOIN pg_publication main ON pubname = ${mainLiteral} ${JOIN_IDENTITY},
-  LATERAL (SELECT array_agg(attname::text) AS key, coalesce(bool_and(attgenerated = '') FILTER (WHERE k.indisprimary), bool_and(attgenerated = '')) AS is_stored
+  LATERAL (SELECT array_agg(attname::text) AS key, coalesce(bool_and(${IS_SENT}) FILTER (WHERE k.indisprimary), bool_and(${IS_SENT})) AS is_stored
     FROM pg_index k JOIN pg_attribute ON attrelid = k.indrelid AND attnum = ANY ((k.indkey::int2[])[0:k.indnkeyatts - 1])
     WHERE k.indrelid = c.oid AND (k.indisprimary OR k.indisreplident)) keys
   WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384 ORDER BY nspname, relname`;
@@ -121,7 +132,7 @@ const SCHEMAS = `(SELECT json_object_agg(pnnspid, json_build_object('oid', oid::
 const publicationsQuery = (version: number, slot: string, names: string): string => `
   SELECT oid, pubname AS name, puballtables AS "isForAllTables", pubviaroot AS "isViaRoot",
          pg_has_role(pubowner, 'USAGE') AS "isOwned", pubupdate OR pubdelete AS "needsIdentity",
-         obj_description(oid, 'pg_publication') AS comment,
+         obj_description(oid, 'pg_publication') AS comment, ${version >= 180_000 ? "pubgencols = 's'" : 'false'} AS "hasGenerated",
          coalesce((SELECT json_object_agg(prrelid, json_build_object('oid', oid::int8 ${version >= 150_000 ? MEMBER_DETAILS : ''}))
                    FROM pg_publication_rel WHERE prpubid = p.oid), '{}') AS tables,
          coalesce(${version >= 150_000 ? SCHEMAS : 'NULL::json'}, '{}') AS schemas,
@@ -161,8 +172,19 @@ export async function readState(
     const row = publications.find((each: Publication) => each.name === name);
     return row && { ...row, additions: additionsOf(row.comment) };
   });
-  return { main, inserts, trigger, relations: new Map(relations.map((each: Relation) => [each.oid, each])) };
+  const supportsGenerated = Number(server?.server_version_num) >= 180_000;
+  return {
+    main,
+    inserts,
+    trigger,
+    supportsGenerated,
+    relations: new Map(relations.map((each: Relation) => [each.oid, each])),
+  };
 }
+
+/** pgoutput fails on a table whose publications differ in this, so a new one follows the other. */
+export const publishesGenerated = ({ main, inserts, supportsGenerated }: PublicationState): boolean =>
+  (main ?? inserts)?.hasGenerated ?? supportsGenerated;
 
 /** The publication of inserts, if it belongs to the main publication. */
 export function insertsOf({ main, inserts }: PublicationState): Publication | undefined {

@@ -4,7 +4,7 @@ import type { SourceContext } from '../../../core/connector.ts';
 import { RetriableError } from '../../../core/errors.ts';
 import { causeOf, isTransient, quoteIdentifier, sqlState } from '../../postgres/connection.ts';
 import { quoteTable, SHORT_LOCK_TIMEOUT, select } from '../server/database.ts';
-import { type CaptureConfig, capturesTable, qualified } from '../settings/config.ts';
+import { type CaptureConfig, capturesTable, qualified, skipsErrors } from '../settings/config.ts';
 import { identityRules } from '../settings/replica-identity.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
@@ -15,6 +15,7 @@ import {
   mainName,
   type Publication,
   type PublicationState,
+  publishesGenerated,
   type Relation,
   readState,
   streamedPublications,
@@ -28,6 +29,7 @@ import {
   triggerWarnings,
   wantsTrigger,
 } from './publication-trigger.ts';
+import { generatedColumnProblems, ownershipProblem } from './table-refusals.ts';
 import { tableProblems } from './table-status.ts';
 import { triggerFilter } from './trigger-filter.ts';
 
@@ -108,9 +110,16 @@ export class PublicationUpdate {
     return state;
   }
 
+  /** Throws if the task would otherwise keep running without the changes of a table that it should publish. */
   report(state: PublicationState): void {
-    this.context.progress.setProblems(tableProblems(state, this.failures, this.config));
-    this.context.progress.setWarnings?.(triggerWarnings(state, this.config));
+    const { config, context } = this;
+    context.progress.setProblems(tableProblems(state, this.failures, config));
+    context.progress.setWarnings?.([
+      ...triggerWarnings(state, config),
+      ...generatedColumnProblems(state, config),
+    ]);
+    const problem = ownershipProblem(state, config);
+    if (problem !== undefined && !skipsErrors(config, context.settings)) throw new Error(problem);
   }
 
   private async setIdentities({ relations, main }: PublicationState): Promise<boolean> {
@@ -143,6 +152,7 @@ export class PublicationUpdate {
     const mode = config.publicationAutocreateMode as 'all_tables' | 'filtered' | 'disabled';
     const statements: string[] = [];
     const isViaRoot = main?.isViaRoot ?? config.publishViaPartitionRoot;
+    const generated = publishesGenerated(state) ? ', publish_generated_columns = stored' : '';
     const create = (
       name: string,
       created: NonNullable<Additions['created']>,
@@ -150,7 +160,7 @@ export class PublicationUpdate {
       options = '',
     ): void => {
       statements.push(
-        `CREATE PUBLICATION ${quoteIdentifier(name)} ${tables} WITH (publish_via_partition_root = ${isViaRoot}${options})`,
+        `CREATE PUBLICATION ${quoteIdentifier(name)} ${tables} WITH (publish_via_partition_root = ${isViaRoot}${generated}${options})`,
         `COMMENT ON PUBLICATION ${quoteIdentifier(name)} IS ${client.escapeLiteral(commentWith(null, { created }))}`,
       );
     };

@@ -101,9 +101,17 @@ function identityOf(columns: readonly string[], row: TextRow, old?: TextRow | nu
 
 const isWhole = (row: TextRow | null): boolean => row !== null && !Object.values(row).includes(undefined);
 
-/** Whether the change writes a row version that the topic does not get as a whole insert. */
-export const endsBoundary = ({ operation, row }: StreamedChange, isEmitted: boolean): boolean =>
-  operation === 'update' || (operation === 'insert' && !(isEmitted && isWhole(row)));
+/** All values identify a row without a key, so an update is a delete and an insert. It has them only with REPLICA IDENTITY FULL. */
+const replacesRow = ({ operation, table }: StreamedChange): boolean =>
+  operation === 'update' && table.key.length === 0 && table.identity === undefined;
+
+/** Whether the topic gets the change as a whole new row. */
+const sendsNewRow = (change: StreamedChange, isEmitted: boolean): boolean =>
+  isEmitted && (change.operation === 'insert' || replacesRow(change)) && isWhole(change.row);
+
+/** Whether the change writes a row version that the topic does not get as a whole new row. */
+export const endsBoundary = (change: StreamedChange, isEmitted: boolean): boolean =>
+  change.row !== null && !sendsNewRow(change, isEmitted);
 
 const shapeOf = ({ name, key, columns }: TableDescription): string =>
   JSON.stringify([name, key, columns.map((column) => [column.name, column.type.name, column.type.modifier])]);
@@ -160,10 +168,10 @@ export class ChunkMerge {
     const to = row === null ? null : identityOf(columns, row, old);
     const rows = this.overtaken(change, [from, to]);
     if (change.operation === 'truncate' || from === undefined) this.forget(change.oid);
-    else if (from !== null && from !== to) this.takeInsert(change.oid, from);
+    else if (from !== null && (from !== to || replacesRow(change))) this.takeInsert(change.oid, from);
     if (change.operation === 'update' && isEmitted && to) this.updateInsert(change, to);
     if (change.oid === this.chunk?.oid && endsBoundary(change, isEmitted)) this.boundaryTxId = undefined;
-    if (change.operation === 'insert' && isEmitted && isWhole(row) && to && !change.table.isKeyDeferrable)
+    if (sendsNewRow(change, isEmitted) && to && !change.table.isKeyDeferrable)
       this.addInsert(change, insertColumns(change.table), to);
     return rows;
   }
@@ -202,8 +210,8 @@ export class ChunkMerge {
       change.operation !== 'truncate' &&
       !identities.includes(undefined) &&
       (chunk.isKeyUnique || change.operation === 'insert');
-    // The stream may still have updates of other rows that the chunk saw.
-    if (!isIdentified) this.boundaryTxId = undefined;
+    // The stream may still have updates of other rows that the chunk saw. Without a key, those are new rows.
+    if (!isIdentified && chunk.isKeyUnique) this.boundaryTxId = undefined;
     return this.take(isIdentified ? identities.flatMap((each) => each ?? []) : [...this.held.keys()]);
   }
 

@@ -3,11 +3,12 @@ import type { PostgresClient } from '../../../../env/node/postgres-driver.ts';
 import type { SourceContext } from '../../../core/connector.ts';
 import type { OffsetMap, SourceRecord } from '../../../core/record.ts';
 import { isTransient } from '../../postgres/connection.ts';
+import { SNAPSHOT_PENDING_HEADER } from '../../postgres/unchanged-values.ts';
 import { type Database, select } from '../server/database.ts';
 import { formatLsn, offsetOf } from '../server/position.ts';
-import { type CaptureConfig, qualified, repeatsRows } from '../settings/config.ts';
+import { type CaptureConfig, qualified, repeatsRows, sendsEveryUpdate } from '../settings/config.ts';
 import type { CatalogTable } from '../tables/catalog.ts';
-import { droppedMarker, type Origin } from '../tables/table-events.ts';
+import { droppedMarker, type Origin, withHeader } from '../tables/table-events.ts';
 import type { TracedTable } from '../tables/table-origins.ts';
 import { ChunkMerge, endsBoundary, type MergedRow, type StreamedChange } from './chunk-merge.ts';
 import { insertedKeysAfter, isFull, recognizeInserts } from './inserted-keys.ts';
@@ -157,8 +158,11 @@ export class IncrementalSnapshot {
   }
 
   /** Returns the events that must precede a change. */
-  before(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[] {
+  before(change: StreamedChange, isSelected: boolean, commitLsn: bigint): SourceRecord[] {
     const { held } = this;
+    // The snapshot omits a row without a key if an update has sent it, so that event must be certain.
+    const isKeylessUpdate = change.operation === 'update' && change.table.key.length === 0;
+    const isEmitted = isKeylessUpdate ? sendsEveryUpdate(this.config) : isSelected;
     this.merge.noteTransaction(change.txId);
     const name = qualified(change.table);
     const phase = this.tables.states.find(name, change.oid)?.phase;
@@ -173,11 +177,19 @@ export class IncrementalSnapshot {
     return events;
   }
 
-  /** In replica mode, gives a change's events their generation. */
-  after(change: StreamedChange, events: SourceRecord[]): SourceRecord[] {
-    const { generations } = this.tables;
+  /** Marks an incomplete update whose row may follow in a snapshot. In replica mode, gives a change's events their generation. */
+  after(change: StreamedChange, converted: SourceRecord[]): SourceRecord[] {
+    const { generations, states } = this.tables;
+    const { oid, table, operation, row } = change;
+    const mayPrecedeRow =
+      operation === 'update' &&
+      states.find(qualified(table), oid)?.phase.name !== 'streaming' &&
+      table.columns.some(({ name }) => row?.[name] === undefined);
+    const events = mayPrecedeRow
+      ? converted.map((event) => withHeader(event, SNAPSHOT_PENDING_HEADER, 'true'))
+      : converted;
     if (generations === undefined) return events;
-    const generation = generations.current(change.oid, change.table, this.whyUnreplicable(change));
+    const generation = generations.current(oid, table, this.whyUnreplicable(change));
     this.discardIfRestarted();
     return generations.stamp(events, generation);
   }

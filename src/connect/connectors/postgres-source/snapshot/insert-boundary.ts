@@ -4,7 +4,7 @@ import type { CaptureConfig } from '../settings/config.ts';
 
 /**
  * The stream has all changes that transactions from `txId` on make to a table, while its catalog entries have `version`. So
- * until the stream shows an update, a row with such an `xmin` is a streamed insert.
+ * until the stream shows an update, a row with such an `xmin` is a streamed insert. Without a key, an update counts as one.
  */
 export interface InsertBoundary {
   readonly txId: number;

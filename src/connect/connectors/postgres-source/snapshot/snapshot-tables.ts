@@ -4,7 +4,7 @@ import type { SourceContext } from '../../../core/connector.ts';
 import { DataError } from '../../../core/errors.ts';
 import type { SourceRecord } from '../../../core/record.ts';
 import { REPEATED_HEADER, SUPERSEDED } from '../../postgres/replica-protocol.ts';
-import { type CaptureConfig, qualified, takesSnapshots } from '../settings/config.ts';
+import { type CaptureConfig, qualified, sendsEveryUpdate, takesSnapshots } from '../settings/config.ts';
 import type { Catalog, CatalogTable } from '../tables/catalog.ts';
 import { tableVersions } from '../tables/migrations.ts';
 import { TableErrors } from '../tables/table-errors.ts';
@@ -108,7 +108,9 @@ export class SnapshotTables {
     { name, oid, isKeyUnique, table }: Chunk,
   ): Promise<number | undefined> {
     const boundary = this.states.get(name).phase.scan?.boundary;
-    if (!boundary || !isKeyUnique || table.isKeyDeferrable) return undefined;
+    const isRecognizable =
+      table.key.length === 0 ? sendsEveryUpdate(this.config) : isKeyUnique && !table.isKeyDeferrable;
+    if (!boundary || !isRecognizable) return undefined;
     const current = (await insertBoundaries(client, [oid], this.config)).get(oid);
     return current?.version === boundary.version ? boundary.txId : undefined;
   }

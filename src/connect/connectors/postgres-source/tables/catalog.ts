@@ -1,6 +1,6 @@
 import type { Pgoutput, PostgresClient } from '../../../../env/node/postgres-driver.ts';
 import { DataError, RetriableError } from '../../../core/errors.ts';
-import { type PublicationState, readState } from '../publication/publication-state.ts';
+import { type PublicationState, publishesGenerated, readState } from '../publication/publication-state.ts';
 import { coverageOf } from '../publication/table-coverage.ts';
 import { quoteTable, select, selectWith } from '../server/database.ts';
 import type { CaptureConfig, TableName } from '../settings/config.ts';
@@ -20,10 +20,25 @@ export interface CatalogTable extends TableName {
   readonly filteredBy?: number | undefined;
   /** Set if changes are published under this table's name. The column list and row filter need PostgreSQL 15. */
   readonly published: { readonly attnames?: string[]; readonly rowfilter?: string | null } | null;
+  /** The kinds of generated columns that events have without a column list: `s` for stored, and `v` for virtual. */
+  readonly generatedKinds: string;
+}
+
+/** `generated` is the column's `attgenerated`. */
+export function isPublished(
+  { published, generatedKinds }: CatalogTable,
+  column: { name: string; generated: string },
+): boolean {
+  return (
+    published?.attnames?.includes(column.name) ??
+    (!column.generated || generatedKinds.includes(column.generated))
+  );
 }
 
 /** The tables that pass the filters, without the text of their row filters. */
 export function catalogTables(state: PublicationState, config: CaptureConfig): CatalogTable[] {
+  // Without a stream, all columns are read from the table.
+  const generatedKinds = config.snapshotMode === 'initial_only' ? 'sv' : publishesGenerated(state) ? 's' : '';
   return coverageOf(state, config)
     .filter(({ table }) => table.isLogged)
     .map(
@@ -39,6 +54,7 @@ export function catalogTables(state: PublicationState, config: CaptureConfig): C
         isPartitioned,
         isReadable,
         hasEventKey,
+        generatedKinds,
         hasFullIdentity: identityKind === 'f',
         membership: membership ?? '',
         filteredBy: member?.hasRowFilter ? member.oid : undefined,
@@ -73,26 +89,30 @@ export async function publishedTables(
 
 interface Attribute {
   readonly name: string;
+  readonly number: number;
   readonly typeOid: number;
   readonly typeMod: number;
   readonly isOptional: boolean;
   readonly default: string | null;
-  readonly isGenerated: boolean;
+  readonly generated: string;
   readonly isNondeterministic: boolean;
   /** The position in the key. */
   readonly keyIndex: number | null;
   readonly isKeyDeferrable: boolean;
+  readonly ancestors: readonly string[];
 }
 
 /** Without a table's oid, pg_get_expr does not wait for the table's lock. */
 const ATTRIBUTES = `
-  SELECT attname AS name, atttypid AS "typeOid", atttypmod AS "typeMod", NOT attnotnull AS "isOptional",
-         CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END AS default, attgenerated <> '' AS "isGenerated",
+  SELECT attname AS name, attnum AS number, atttypid AS "typeOid", atttypmod AS "typeMod", NOT attnotnull AS "isOptional",
+         CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END AS default, attgenerated AS generated,
          attcollation IN (SELECT oid FROM pg_collation WHERE oid = attcollation AND NOT collisdeterministic) AS "isNondeterministic",
          (SELECT array_position((indkey::int2[])[0:indnkeyatts - 1], attnum) FROM pg_index
           WHERE indrelid = attrelid AND (indisprimary OR indisreplident)
           ORDER BY indisprimary DESC LIMIT 1) AS "keyIndex",
-         EXISTS (SELECT FROM pg_index WHERE indrelid = attrelid AND indisprimary AND NOT indimmediate) AS "isKeyDeferrable"
+         EXISTS (SELECT FROM pg_index WHERE indrelid = attrelid AND indisprimary AND NOT indimmediate) AS "isKeyDeferrable",
+         ARRAY(SELECT nspname || '.' || relname FROM pg_partition_ancestors($1::oid) JOIN pg_class c ON c.oid = relid
+               JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid <> $1) AS ancestors
   FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
   WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`;
 
@@ -112,19 +132,12 @@ const TYPE = `
          END AS labels
   FROM pg_type t WHERE oid = $1`;
 
-/** pgoutput omits generated columns, and the rest of such a key would be the same for different rows. */
-function hasGeneratedKey(attributes: readonly Attribute[]): boolean {
-  return attributes.some(({ keyIndex, isGenerated }) => keyIndex !== null && isGenerated);
-}
-
-function omittedOf(
-  attributes: readonly Attribute[],
-  columns: readonly ColumnDescription[],
-): Pick<TableDescription, 'omitted'> {
-  const omitted = attributes
-    .filter(({ name, isGenerated }) => isGenerated && !columns.some((column) => column.name === name))
-    .map(({ name }) => name);
-  return omitted.length === 0 ? {} : { omitted };
+/** If pgoutput omits a generated column, the rest of such a key would be the same for different rows. */
+function hasOmittedKey(attributes: readonly Attribute[], columns: readonly { name: string }[]): boolean {
+  return attributes.some(
+    ({ name, keyIndex, generated }) =>
+      keyIndex !== null && generated && !columns.some((sent) => sent.name === name),
+  );
 }
 
 function keyOf(attributes: readonly Attribute[]): string[] {
@@ -171,30 +184,28 @@ export class Catalog {
   }
 
   /** The columns are those that the publication sends. */
-  async describeTable({ oid, schema, name, published }: CatalogTable): Promise<TableDescription> {
+  async describeTable(table: CatalogTable): Promise<TableDescription> {
+    const { oid, schema, name } = table;
     const all = await select<Attribute>(this.client, ATTRIBUTES, oid);
-    const attributes = all.filter(
-      (each) => !each.isGenerated && (published?.attnames?.includes(each.name) ?? true),
-    );
+    const attributes = all.filter((each) => isPublished(table, each));
     const columns: ColumnDescription[] = [];
-    for (const each of attributes) columns.push(await this.column(each, each));
+    for (const each of attributes) columns.push(await this.column(each, each, each.number));
     return {
       schema,
       name,
       columns,
-      key: hasGeneratedKey(all) ? [] : keyOf(attributes),
-      ...omittedOf(all, columns),
+      key: hasOmittedKey(all, columns) ? [] : keyOf(attributes),
+      oid,
+      ancestors: all[0]?.ancestors ?? [],
     };
   }
 
   /** The message has the columns at the time of the change. Since then, the table may have been altered or dropped. */
-  async describeRelation(
-    relation: Pgoutput.MessageRelation,
-    omitsGenerated = false,
-  ): Promise<TableDescription> {
+  async describeRelation(relation: Pgoutput.MessageRelation): Promise<TableDescription> {
     const { schema, name, keyColumns, replicaIdentity } = relation;
     const isFull = replicaIdentity === 'full';
-    const attributes = await this.attributesOf(relation.relationOid >>> 0, isFull);
+    const oid = relation.relationOid >>> 0;
+    const attributes = await this.attributesOf(oid, isFull);
     const current = keyOf(attributes);
     const identity = isFull ? [] : keyColumns;
     // A deferrable primary key is not a replica identity.
@@ -204,19 +215,25 @@ export class Catalog {
         : current.length > 0 && current.every((each) => relation.columns.some((sent) => sent.name === each));
     const columns: ColumnDescription[] = [];
     for (const sent of relation.columns) {
-      const known = attributes.find((each) => each.name === sent.name && each.typeOid === sent.typeOid >>> 0);
-      if (omitsGenerated && known?.isGenerated) continue;
+      const named = attributes.find((each) => each.name === sent.name);
+      const known = named?.typeOid === sent.typeOid >>> 0 ? named : undefined;
       columns.push(
-        await this.column(sent, known ?? { isOptional: !identity.includes(sent.name), default: null }),
+        await this.column(
+          sent,
+          known ?? { isOptional: !identity.includes(sent.name), default: null },
+          named?.number,
+        ),
       );
     }
-    const key = hasGeneratedKey(attributes) ? [] : isCurrent ? current : identity;
+    const key = hasOmittedKey(attributes, columns) ? [] : isCurrent ? current : identity;
     return {
       schema,
       name,
       columns,
       key,
-      ...omittedOf(attributes, columns),
+      oid,
+      ancestors: attributes[0]?.ancestors ?? [],
+      numbers: attributes.map(({ number }) => number),
       ...(!isFull && { identity }),
       ...(key === current && attributes[0]?.isKeyDeferrable && { isKeyDeferrable: true }),
       ...(isFull && attributes.length === 0 && columns.length > 0 && { isKeyUnknown: true }),
@@ -233,9 +250,17 @@ export class Catalog {
   private async column(
     { name, typeOid, typeMod }: Pick<Attribute, 'name' | 'typeOid' | 'typeMod'>,
     { isOptional, default: expression, isNondeterministic }: Omit<ColumnDescription, 'name' | 'type'>,
+    number: number | undefined,
   ): Promise<ColumnDescription> {
     const type = await this.type(typeOid >>> 0, typeMod);
-    return { name, type, isOptional, default: expression, ...(isNondeterministic && { isNondeterministic }) };
+    return {
+      name,
+      number,
+      type,
+      isOptional,
+      default: expression,
+      ...(isNondeterministic && { isNondeterministic }),
+    };
   }
 
   private async type(oid: number, modifier: number): Promise<ColumnType> {

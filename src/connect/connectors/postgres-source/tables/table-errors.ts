@@ -5,7 +5,7 @@ import { DataError } from '../../../core/errors.ts';
 import type { TaskProgress } from '../../../core/progress.ts';
 import type { SourceRecord } from '../../../core/record.ts';
 import { SOURCE_HEADER } from '../../postgres/delete-headers.ts';
-import { type CaptureConfig, qualified, type TableName } from '../settings/config.ts';
+import { type CaptureConfig, qualified, skipsErrors, type TableName } from '../settings/config.ts';
 
 /**
  * Reports a DataError for its table, and decides whether the task continues. A dropped change cannot be read again after the slot
@@ -19,9 +19,7 @@ export class TableErrors {
   constructor(config: CaptureConfig, { progress, settings }: Pick<SourceContext, 'progress' | 'settings'>) {
     this.progress = progress;
     this.isReplica = config.replicaMode;
-    this.isTolerant =
-      settings['errors.tolerance']?.trim().toLowerCase() === 'all' ||
-      config.eventProcessingFailureHandlingMode !== 'fail';
+    this.isTolerant = skipsErrors(config, settings);
   }
 
   /** Builds the events of one row or change. Returns undefined if it is skipped. */

@@ -32,6 +32,25 @@ const INT64 = plain('int64', (text) => (text.length < 16 ? Number(text) : BigInt
 const JSON_TEXT = logical('io.debezium.data.Json', TEXT);
 const EPOCH = '1970-01-01 00:00:00+00';
 
+const REPLICA_REMEDY =
+  'To copy it as it is, set replica.mode=true on the sink and the source. To accept the change, set replica.mode=false';
+
+/** Refuses the values that Debezium's form would change, unless the user has set `key`. */
+function refusing(
+  mapping: TypeMapping,
+  config: CaptureConfig,
+  key: 'interval.handling.mode' | 'replica.mode',
+  changed: RegExp,
+  message: string,
+): TypeMapping {
+  if (!config.isUnset?.(key)) return mapping;
+  const parse: Parse = (text) => {
+    if (changed.test(text)) throw new Error(message);
+    return mapping.parse(text);
+  };
+  return { ...mapping, parse };
+}
+
 function unscaled(text: string, scale: number): Buffer {
   if (!/\d/.test(text)) {
     throw new Error(`${text} is not a Decimal; set decimal.handling.mode to string or double`);
@@ -214,7 +233,13 @@ function temporal({ name, modifier }: ColumnType, config: CaptureConfig): TypeMa
     case 'interval':
       return config.intervalHandlingMode === 'string'
         ? ours('Interval', plain('string', intervalText, 'PT0S'))
-        : ours('MicroDuration', plain('int64', intervalMicros, 'PT0S'));
+        : refusing(
+            ours('MicroDuration', plain('int64', intervalMicros, 'PT0S')),
+            config,
+            'interval.handling.mode',
+            /^P[^T]*[YM]/,
+            'the interval has months, which have no fixed length. Set interval.handling.mode=string to keep them, or numeric for 30.4375 days each',
+          );
     default:
       return undefined;
   }
@@ -225,8 +250,16 @@ function knownType(type: ColumnType, config: CaptureConfig): TypeMapping | undef
   if (labels) return logical('io.debezium.data.Enum', TEXT, { parameters: { allowed: labels.join(',') } });
   if (element) {
     const mapping = knownType(element, config);
+    if (mapping === undefined) return undefined;
     // Debezium declares the elements of an enum array as required.
-    return mapping && array(mapping, element.labels === undefined);
+    const list = array(mapping, element.labels === undefined);
+    return refusing(
+      list,
+      config,
+      'replica.mode',
+      /^\[/,
+      `the array has bounds that do not start at 1. ${REPLICA_REMEDY}`,
+    );
   }
   if (name === 'hstore' && config.hstoreHandlingMode === 'map') return HSTORE_MAP;
   // This setting captured the types of extensions as text before they had mappings.
@@ -241,8 +274,16 @@ function knownType(type: ColumnType, config: CaptureConfig): TypeMapping | undef
     case 'money':
       return money(config);
     case 'bit':
-    case 'varbit':
       return bits(modifier);
+    case 'varbit':
+      // Consumers pad a value to the length in its schema.
+      return refusing(
+        bits(config.isUnset?.('replica.mode') ? -1 : modifier),
+        config,
+        'replica.mode',
+        /^0.|^$/,
+        `the bit string has leading zeros or is empty, and events have only its number. ${REPLICA_REMEDY}`,
+      );
     case 'bytea':
       return binary(config, (text) => Buffer.from(text.slice(2), 'hex'));
     default:
@@ -250,13 +291,14 @@ function knownType(type: ColumnType, config: CaptureConfig): TypeMapping | undef
   }
 }
 
-/** Debezium's forms lose NaN, trailing and leading zeros, months or time zones. Its arrays lose dimensions and bounds. */
+/** Debezium's forms lose NaN, trailing and leading zeros, or months. Its arrays lose dimensions and bounds. */
 const LOSSY_TYPE = /^(?:numeric|interval|timetz|bit|varbit|hstore|sparsevec)$/;
 
 /** Returns undefined for a type that has no mapping. A replica gets PostgreSQL's text in place of a lossy or missing one. */
 export function mapType(type: ColumnType, config: CaptureConfig): TypeMapping | undefined {
-  if (config.replicaMode)
-    return type.element || LOSSY_TYPE.test(type.name) ? TEXT : (knownType(type, config) ?? TEXT);
+  // The text of money depends on the server's locale.
+  const isLossy = type.element ? type.element.name !== 'money' : LOSSY_TYPE.test(type.name);
+  if (config.replicaMode) return isLossy ? TEXT : (knownType(type, config) ?? TEXT);
   const unknown = config.includeUnknownDatatypes ? binary(config, (text) => Buffer.from(text)) : undefined;
   return knownType(type, config) ?? unknown;
 }

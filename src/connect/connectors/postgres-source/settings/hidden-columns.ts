@@ -1,0 +1,105 @@
+import { DataError } from '../../../core/errors.ts';
+
+/** The table's oid, the column's number, and the SCHEMA.TABLE.COLUMN under which it was last hidden. */
+export type HiddenColumn = readonly [oid: number, number: number, name: string];
+
+export interface NumberedTable {
+  readonly schema: string;
+  readonly name: string;
+  readonly oid?: number;
+  /** The tables that it is a partition of, as SCHEMA.TABLE. */
+  readonly ancestors?: readonly string[];
+  /** The numbers of the columns that the table has now. */
+  readonly numbers?: readonly number[];
+  /** In the table's order. A column that has been renamed or dropped since the change has no number. */
+  readonly columns: readonly { readonly name: string; readonly number?: number | undefined }[];
+}
+
+const REMEDY = 'to column.exclude.list or to the mask';
+
+/** Finds the columns that an exclusion or a mask is meant for, although its pattern does not match their name. */
+export class HiddenColumns {
+  private readonly patterns: readonly RegExp[];
+  private readonly database: string;
+  /** By the table's oid and the column's number, which stay when either is renamed. */
+  private readonly names = new Map<number, Map<number, string>>();
+  private unmatched: readonly RegExp[] = [];
+
+  /** The patterns are those of `column.exclude.list` and of the masks. */
+  constructor(patterns: readonly RegExp[], database: string) {
+    this.patterns = patterns;
+    this.database = database;
+  }
+
+  hides(name: string): boolean {
+    return this.patterns.some((pattern) => pattern.test(name));
+  }
+
+  /** Takes all columns of the selected tables. */
+  noteCatalog(columns: readonly HiddenColumn[]): void {
+    for (const column of columns) this.note(column);
+    this.unmatched = this.patterns.filter((pattern) => !columns.some(([, , name]) => pattern.test(name)));
+  }
+
+  /** Takes the columns of the stored offset. The user publishes one by removing its pattern. */
+  restore(columns: readonly HiddenColumn[]): void {
+    for (const column of columns) if (!this.names.get(column[0])?.has(column[1])) this.note(column);
+  }
+
+  of(oid: number): HiddenColumn[] {
+    return [...(this.names.get(oid) ?? [])].map(([number, name]) => [oid, number, name]);
+  }
+
+  /** Throws DataError if events would show such a column. `isSent` tells whether they have a column at all. */
+  check(table: NumberedTable, isSent: (column: string) => boolean): void {
+    if (this.patterns.length === 0) return;
+    const { oid = 0, columns, ancestors = [] } = table;
+    const nameOf = (column: { name: string }): string => `${table.schema}.${table.name}.${column.name}`;
+    for (const [at, column] of columns.entries()) {
+      const name = nameOf(column);
+      if (column.number !== undefined) this.note([oid, column.number, name]);
+      if (this.hides(name) || !isSent(column.name)) continue;
+      const former = this.formerName(table, at, columns.map(nameOf));
+      if (former !== undefined)
+        throw new DataError(
+          `The column ${former} is excluded or masked, and ${name} ${column.number === undefined ? 'may be' : 'is'} the same column under another name. Add ${name} ${REMEDY}. To publish it, remove the pattern for ${former}.`,
+        );
+      const parent = ancestors.find((each) => this.hides(`${each}.${column.name}`));
+      if (parent !== undefined)
+        throw new DataError(
+          `The column ${parent}.${column.name} is excluded or masked, but not in its partition. Add a pattern that matches ${name} ${REMEDY}.`,
+        );
+      const spellings = [column.name, `${table.name}.${column.name}`, `${this.database}.${name}`];
+      const spelling = spellings.find((each) => this.unmatched.some((pattern) => pattern.test(each)));
+      if (spelling !== undefined)
+        throw new DataError(
+          `The exclusion or mask of ${spelling} does not hide ${name}. Write it as SCHEMA.TABLE.COLUMN.`,
+        );
+    }
+  }
+
+  private note([oid, number, name]: HiddenColumn): void {
+    if (this.hides(name))
+      this.names.set(oid, (this.names.get(oid) ?? new Map<number, string>()).set(number, name));
+  }
+
+  /** A column without a number can be any hidden one that the change lacks and that lies between its neighbors. */
+  private formerName(
+    { oid = 0, columns, numbers = [] }: NumberedTable,
+    at: number,
+    names: readonly string[],
+  ): string | undefined {
+    const hidden = this.names.get(oid);
+    const number = columns[at]?.number;
+    if (hidden === undefined || number !== undefined) return hidden?.get(number ?? 0);
+    const previous = columns.slice(0, at).findLastIndex((each) => each.number);
+    const after = columns[previous]?.number ?? 0;
+    const before = columns.slice(at).find((each) => each.number)?.number ?? Number.POSITIVE_INFINITY;
+    // The columns before a hidden one are older, so the change has those that still exist.
+    const fits = (each: number): boolean =>
+      each > after &&
+      each < before &&
+      numbers.filter((other) => other > after && other < each).length < at - previous;
+    return [...hidden].find(([each, name]) => fits(each) && !names.includes(name))?.[1];
+  }
+}

@@ -1,0 +1,114 @@
+/** The checks of a configuration that need the database. */
+import {
+  loadReplication,
+  MissingDriverError,
+  type PostgresClient,
+} from '../../../env/node/postgres-driver.ts';
+import type { ConfigProblem } from '../../core/config.ts';
+import { DataError } from '../../core/errors.ts';
+import type { PluginContext } from '../../core/plugin.ts';
+import { causeOf, sqlState } from '../postgres/connection.ts';
+import { type PublicationState, readState } from './publication/publication-state.ts';
+import { triggerWarnings } from './publication/publication-trigger.ts';
+import {
+  expectedTables,
+  generatedColumnProblems,
+  keylessProblem,
+  ownershipProblem,
+} from './publication/table-refusals.ts';
+import { readProblems } from './publication/table-status.ts';
+import { Database, select } from './server/database.ts';
+import { serverOf, serverProblems } from './server/server.ts';
+import { KEY_COLUMNS } from './settings/column-rules.ts';
+import { type CaptureConfig, skipsErrors } from './settings/config.ts';
+import { Catalog, catalogTables } from './tables/catalog.ts';
+import { readFilteredColumns } from './tables/column-filters.ts';
+import { TableEvents } from './tables/table-events.ts';
+
+const KEYS_BY_STATE = new Map([
+  ['28P01', 'database.password'],
+  ['28000', 'database.user'],
+  ['42501', 'database.user'],
+  ['3D000', 'database.dbname'],
+]);
+const MAX_TABLE_PROBLEMS = 10;
+const SLOT = 'SELECT FROM pg_replication_slots WHERE slot_name = $1';
+
+/** The errors at which the task would stop with a table's first row. */
+async function columnProblems(
+  sql: PostgresClient,
+  state: PublicationState,
+  config: CaptureConfig,
+): Promise<string[]> {
+  await readFilteredColumns(sql, config);
+  const expected = new Set(expectedTables(state, config).map(({ table }) => table.oid));
+  const catalog = new Catalog(sql);
+  const messages: string[] = [];
+  for (const table of catalogTables(state, config).filter(({ oid }) => expected.has(oid))) {
+    try {
+      new TableEvents(await catalog.describeTable(table), config);
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      if (messages.push(error.message) === MAX_TABLE_PROBLEMS) break;
+    }
+  }
+  return messages;
+}
+
+async function tableProblems(
+  sql: PostgresClient,
+  state: PublicationState,
+  config: CaptureConfig,
+  { settings }: PluginContext,
+): Promise<ConfigProblem[]> {
+  const under = (key: string, isWarning: boolean, ...messages: (string | undefined)[]): ConfigProblem[] =>
+    messages.slice(0, MAX_TABLE_PROBLEMS).flatMap((message) => (message ? { key, message, isWarning } : []));
+  const isTolerant = skipsErrors(config, settings);
+  // A connector that has run must stay editable after a migration has added a generated column.
+  const hasRun = (await select(sql, SLOT, config.slotName)).length > 0;
+  return [
+    ...readProblems(state, config),
+    ...under('database.user', isTolerant, ownershipProblem(state, config)),
+    ...under('table.include.list', false, keylessProblem(state, config, hasRun)),
+    ...under('column.exclude.list', hasRun, ...generatedColumnProblems(state, config)),
+    ...(await columnProblems(sql, state, config)).flatMap((message) =>
+      under(message.includes(KEY_COLUMNS) ? KEY_COLUMNS : 'column.exclude.list', isTolerant, message),
+    ),
+  ];
+}
+
+export async function databaseProblems(
+  config: CaptureConfig,
+  context: PluginContext,
+): Promise<ConfigProblem[]> {
+  const database = new Database(config, context);
+  try {
+    await loadReplication();
+    const sql = await database.connect('sql');
+    const problems = await serverProblems(sql, config);
+    // The catalog queries need a supported version.
+    if (problems.some(({ key }) => key === 'database.hostname')) return problems;
+    const state = await readState(sql, config);
+    const { isSuperuser } = await serverOf(sql, config);
+    for (const message of isSuperuser ? [] : triggerWarnings(state, config, { withSql: true }))
+      problems.push({
+        key: 'publication.event.trigger',
+        message,
+        isWarning: true,
+        quotesOnly: 'publication.name',
+      });
+    return [...problems, ...(await tableProblems(sql, state, config, context))];
+  } catch (error) {
+    if (error instanceof MissingDriverError) return [{ key: 'connector.class', message: error.message }];
+    const key = KEYS_BY_STATE.get(sqlState(error) ?? '') ?? 'database.hostname';
+    const address = `${config.databaseHostname}:${config.databasePort}`;
+    return [
+      {
+        key,
+        message: `Cannot use PostgreSQL at ${address}: ${causeOf(error)}. Check the server and the database.* settings.`,
+      },
+    ];
+  } finally {
+    database.close();
+  }
+}
