@@ -41,11 +41,12 @@ export class ReplicaRig {
     this.bootstrap = bootstrap;
   }
 
-  /** Starts the servers, runs `body`, and removes them. */
+  /** Starts the servers, runs `body`, and removes them. `root` is another checkout for the first worker. */
   static async run<T>(
     toolbox: Toolbox,
     version: PostgresVersion,
     body: (rig: ReplicaRig) => Promise<T>,
+    root?: string,
   ): Promise<T> {
     const postgres = await Postgres.create({}, version);
     const workspace = new Workspace('replica');
@@ -54,7 +55,7 @@ export class ReplicaRig {
       const broker = await startOurs(toolbox, { data: workspace.dir('data'), overrides: BROKER });
       const rig = new ReplicaRig(toolbox, workspace, postgres, broker.bootstrap);
       try {
-        await rig.replaceWorker();
+        await rig.replaceWorker(root);
         return await body(rig);
       } finally {
         await rig.running?.stop('SIGKILL');
@@ -71,12 +72,13 @@ export class ReplicaRig {
   }
 
   /** Kills the worker and starts another. */
-  async replaceWorker(): Promise<void> {
+  async replaceWorker(root = this.toolbox.root): Promise<void> {
     await this.running?.stop('SIGKILL');
     const { bootstrap, workspace } = this;
     this.running = await startOurConnect(this.toolbox, {
       bootstrap,
       workspace,
+      root,
       config: WORKER,
       args: ['--log-level', 'info'],
     });
