@@ -42,9 +42,11 @@ async function assertBecomes(what: string, read: () => Promise<string[]> | strin
   assert.deepEqual(await read(), wanted, what);
 }
 
-/** A running mirror adds the id of its copy to a stored offset, at any time after the start. */
-function withoutCopyId(response: unknown): unknown {
-  return JSON.parse(JSON.stringify(response), (key, value) => (key === 'copyId' ? undefined : value));
+/** A running mirror or file source adds these to a stored offset, at any time after the start. */
+const ADDED = ['copyId', 'isPastMarker', 'crc', 'verified'];
+
+function withoutAdded(response: unknown): unknown {
+  return JSON.parse(JSON.stringify(response), (key, value) => (ADDED.includes(key) ? undefined : value));
 }
 
 function linesOf(path: string): string[] {
@@ -80,7 +82,7 @@ async function assertContinues(servers: Servers, east: Servers, stored: Stored, 
   const get = async <Body>(path: string) =>
     (await (await fetch(`${connect.url}/connectors/${path}`)).json()) as Body;
   for (const [path, wanted] of Object.entries(stored.responses))
-    assert.deepEqual(withoutCopyId(await get(path)), withoutCopyId(wanted), path);
+    assert.deepEqual(withoutAdded(await get(path)), withoutAdded(wanted), path);
   assertCapturePosition(await get('capture/offsets'));
 
   appendFileSync('files/in.txt', 'four\n');

@@ -160,9 +160,13 @@ export async function runRestSession(
   await step('GET /connectors/in/tasks', { keep: taskList });
   await step('GET /connectors/in/tasks-config', { keep: (json) => Object.keys(Object(json)) });
   for (const task of ['0', '7', 'x']) await step(`GET /connectors/in/tasks/${task}/status`);
-  // Our file source adds a checksum to its offsets, to detect a replaced file.
+  // Our file source adds checksums to its offsets, to detect a replaced file.
   const withoutChecksum = (json: unknown): unknown =>
-    values(JSON.parse(JSON.stringify(json, (key, value) => (key === 'checksum' ? undefined : value))));
+    values(
+      JSON.parse(
+        JSON.stringify(json, (key, value) => (/^(?:checksum|crc|verified)$/.test(key) ? undefined : value)),
+      ),
+    );
   await step('GET /connectors/in/offsets', { until: /"position":4/, keep: withoutChecksum });
   await step('GET /connectors/out/offsets', { until: /"kafka_offset":[2-9]/, keep: shape });
   for (const name of ['in', 'out']) await step(`GET /connectors/${name}/topics`, { until: /lines/ });

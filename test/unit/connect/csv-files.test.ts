@@ -11,7 +11,6 @@ import { openSinkTest, openSourceTest } from '../../../src/connect/testing/test-
 import type { Env } from '../../../src/env/env.ts';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { unlessLinux } from '../../support/system-features.ts';
 
 const file = '/data.csv';
 const CSV = { file, format: 'csv' };
@@ -134,18 +133,6 @@ describe('CSV files', () => {
     const sinks = [await openSinkTest(env, fileSink, CSV), await openSinkTest(env, fileSink, CSV)];
     await Promise.all(sinks.map((sink, a) => sink.put([{ value: { a } }])));
     assert.deepEqual(env.disk.readFile(file).toString().split('\n').sort(), ['', '0', '1', 'a']);
-  });
-
-  it('the disk tells a writer of a file from a reader', { skip: unlessLinux('/proc') }, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'writer-'));
-    t.after(() => rmSync(directory, { recursive: true }));
-    const [disk, path] = [new NodeDisk(), join(directory, 'in')];
-    const [writer, reader] = [disk.open(path, 'write'), disk.open(path, 'read')];
-    const whileOpen = await disk.hasWriter(path);
-    writer.close();
-    const afterClose = await disk.hasWriter(path);
-    reader.close();
-    assert.deepEqual([whileOpen, afterClose], [true, false]);
   });
 
   it('appending survives a rename while opening, and keeps the lines of another writer', async (t) => {

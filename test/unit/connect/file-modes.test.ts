@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { ConfigError } from '../../../src/base/config-keys/config-error.ts';
 import { fileSource } from '../../../src/connect/connectors/file/file-source.ts';
-import type { Settings } from '../../../src/connect/core/config.ts';
+import { parseConfig, type Settings } from '../../../src/connect/core/config.ts';
+import type { OffsetMap } from '../../../src/connect/core/record.ts';
 import { openSourceTest, type SourceTest } from '../../../src/connect/testing/test-connector.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { recordedLog } from '../../support/recorded-log.ts';
@@ -14,6 +15,9 @@ class Bed {
   readonly errors = new Map<string, string>();
   skipped = 0;
   readonly warnings: string[] = [];
+
+  /** Changes the offsets that a task finds. */
+  stored = (offset: OffsetMap | undefined) => offset;
 
   append(path: string, text: string): void {
     this.env.disk.makeDirectory('/in');
@@ -34,11 +38,13 @@ class Bed {
       if (path.includes('outside')) throw new ConfigError('outside the allowed directories');
       return path;
     };
-    const open: typeof fileSource.open = (config, context) =>
-      fileSource.open(config, {
+    // A test may change the settings before a restart.
+    const open: typeof fileSource.open = (_config, context) =>
+      fileSource.open(parseConfig(fileSource.config, { topic: 't', ...settings }), {
         ...context,
         log: recordedLog(this.warnings),
         resolvePath,
+        offset: (partition) => this.stored(context.offset(partition)),
         progress: { of } as never,
       });
     return openSourceTest(this.env, { ...fileSource, open }, { topic: 't', ...settings });
@@ -58,7 +64,7 @@ class Bed {
 function test(name: string, body: (bed: Bed) => Promise<void>): void {
   it(`the file source ${name}`, () => {
     const bed = new Bed();
-    return bed.sim.run(() => body(bed), { withinMs: 600_000 });
+    return bed.sim.run(() => body(bed), { withinMs: 2_000_000 });
   });
 }
 
@@ -77,9 +83,21 @@ test('never reads a partial row of a growing file, also after a restart, and rep
   assert.equal(bed.errors.size, 0);
 });
 
+for (const file of ['/in/a', '/in'])
+  test(`withholds a last row of ${file} without a mode, and names mode=import`, async (bed) => {
+    bed.append('/in/a', 'n\n1\n12');
+    const source = await bed.source({ file, format: 'csv' });
+    assert.deepEqual(await bed.read(source), [{ n: '1' }]);
+    assert.match([...bed.errors.values()].join(), /no line break.*mode=import/);
+    await bed.sim.advance(700_000);
+    assert.deepEqual(await bed.read(source), []);
+    bed.append('/in/a', '500\n');
+    assert.deepEqual([await bed.read(source), bed.errors.size], [[{ n: '12500' }], 0]);
+  });
+
 test('reads the last row of a finished file, also after a restart', async (bed) => {
   bed.append('/in/a', 'n\n1\n2');
-  const source = await bed.source({ file: '/in/a', format: 'csv' });
+  const source = await bed.source({ file: '/in/a', format: 'csv', mode: 'import' });
   assert.equal((await source.poll()).length, 1);
   await source.restart();
   assert.deepEqual(await bed.read(source), [{ n: '2' }]);
@@ -94,7 +112,7 @@ for (const [problem, format, start, rest, a] of [
 ] as const) {
   test(`waits for a last row with ${problem} in a file that was not seen growing`, async (bed) => {
     bed.append('/in/a', start);
-    const source = await bed.source({ file: '/in/a', format, 'errors.tolerance': 'all' });
+    const source = await bed.source({ file: '/in/a', format, mode: 'import', 'errors.tolerance': 'all' });
     assert.deepEqual(await bed.read(source), []);
     assert.match(bed.errors.get('/in/a') ?? '', /no line break/);
     bed.append('/in/a', rest);
@@ -106,7 +124,7 @@ for (const [problem, format, start, rest, a] of [
 test('reads a last row that looks partial once the file is old, and reports if it is continued', async (bed) => {
   bed.append('/in/a', `a,b\n${LONG},12`);
   bed.env.disk.setModified('/in/a', bed.env.clock.nowMs() - 580_000);
-  const source = await bed.source({ file: '/in', format: 'csv' });
+  const source = await bed.source({ file: '/in', format: 'csv', mode: 'import' });
   assert.deepEqual(await bed.read(source), []);
   assert.deepEqual(await bed.read(source), [{ a: LONG, b: '12' }]);
   assert.equal(bed.errors.size, 0);
@@ -115,10 +133,10 @@ test('reads a last row that looks partial once the file is old, and reports if i
   assert.match(bed.errors.get(join('/in', 'a')) ?? '', /line 2 .* its record is incomplete/);
 });
 
-test('follows two rotations that happen while it is stopped, and counts an incomplete line', async (bed) => {
+test('follows two rotations that happen while it is stopped, and counts a line that it may skip', async (bed) => {
   const file = '/in/app.log';
   bed.append(file, 'a\n');
-  const source = await bed.source({ file });
+  const source = await bed.source({ file, 'errors.tolerance': 'all' });
   assert.deepEqual(await bed.read(source), ['a']);
   bed.append(file, 'b\npart');
   bed.env.disk.rename(file, `${file}.2`);
@@ -130,6 +148,19 @@ test('follows two rotations that happen while it is stopped, and counts an incom
   assert.equal(bed.skipped, 1);
   await source.restart();
   assert.deepEqual(await bed.read(source), []);
+});
+
+test('stops at the last line of a rotated file if it has no line break, until it is told to read it', async (bed) => {
+  const settings: Record<string, string> = { file: '/in/app.log' };
+  bed.append('/in/app.log', 'a\nb');
+  const source = await bed.source(settings);
+  assert.deepEqual(await bed.read(source), ['a']);
+  bed.env.disk.rename('/in/app.log', '/in/app.log.1');
+  bed.append('/in/app.log', 'c\n');
+  await assert.rejects(bed.read(source), /app.log.1 has no line break.*last.line.wait.ms=5000/);
+  settings['last.line.wait.ms'] = '5000';
+  await source.restart();
+  assert.deepEqual(await bed.read(source), ['b', 'c']);
 });
 
 test('waits for a missing file, and with mode=follow reads a replaced one from the start', async (bed) => {
@@ -151,7 +182,7 @@ for (const file of ['/in', '/in/*.c?v']) {
   });
 
   test(`imports each file of ${file} once, and keeps an error with its file`, async (bed) => {
-    const source = await bed.source({ file, format: 'csv' });
+    const source = await bed.source({ file, format: 'csv', mode: 'import' });
     await source.poll();
     assert.match(bed.errors.get(file) ?? '', /No file matches|does not exist/);
     const files = { 'a.csv': 'x,y\n1\n', 'b.csv': 'n\n1\n2', 'c.csv.tmp': 'm\n3\n', 'outside.csv': 'n\n4\n' };
@@ -167,17 +198,14 @@ for (const file of ['/in', '/in/*.c?v']) {
   });
 }
 
-test('reads a last CSV row without a line break only after its writer has closed the file', async (bed) => {
-  let isOpen = true;
-  Object.assign(bed.env.disk, { hasWriter: async () => isOpen });
-  bed.append('/in/a', 'n\n12');
-  const source = await bed.source({ file: '/in/a', format: 'csv' });
+test('imports the last row of a file that was seen growing only after a long pause', async (bed) => {
+  bed.append('/in/a', 'n\n1\n');
+  const source = await bed.source({ file: '/in/a', format: 'csv', mode: 'import' });
+  await bed.read(source);
+  bed.append('/in/a', '12');
   assert.deepEqual(await bed.read(source), []);
-  bed.append('/in/a', '500\n7');
-  assert.deepEqual(await bed.read(source), [{ n: '12500' }]);
-  isOpen = false;
-  assert.deepEqual(await bed.read(source), [{ n: '7' }]);
-  assert.equal(bed.errors.size, 0);
+  await bed.sim.advance(600_000);
+  assert.deepEqual([await bed.read(source), bed.errors.size], [[{ n: '12' }], 0]);
 });
 
 for (const [what, isSeenMissing, text, expected, errors] of [
@@ -202,7 +230,7 @@ for (const [what, isSeenMissing, text, expected, errors] of [
 
 test('imports the last row of a new CSV file with an old name and no last line break', async (bed) => {
   bed.append('/in/a', 'n\n1');
-  const source = await bed.source({ file: '/in', format: 'csv' });
+  const source = await bed.source({ file: '/in', format: 'csv', mode: 'import' });
   assert.deepEqual(await bed.read(source), [{ n: '1' }]);
   bed.env.disk.remove('/in/a');
   await bed.read(source);
@@ -210,19 +238,31 @@ test('imports the last row of a new CSV file with an old name and no last line b
   assert.deepEqual([...(await bed.read(source)), ...(await bed.read(source))], [{ n: '2' }, { n: '3' }]);
 });
 
-test('names a new file that differs from the imported one only in its middle', async (bed) => {
-  const content = (price: number) => `price\n${'1\n'.repeat(600)}${price}\n${'1\n'.repeat(600)}`;
-  bed.append('/in/a', content(1));
-  const source = await bed.source({ file: '/in', format: 'CSV', mode: 'Import' });
-  assert.deepEqual([(await bed.read(source))[0], bed.warnings.length], [{ price: '1' }, 0]);
-  bed.append('/in/a.tmp', content(2));
-  bed.env.disk.rename('/in/a.tmp', '/in/a');
-  assert.deepEqual([await bed.read(source), bed.warnings.length], [[], 1]);
-  assert.match(bed.warnings.join(), /in.a was modified .* not read again/);
-  bed.append('/in/a.tmp', content(3));
-  bed.env.disk.rename('/in/a.tmp', '/in/a');
-  assert.deepEqual([await bed.read(source), bed.warnings.length], [[], 1]);
-});
+const prices = (middle: number, more = '') =>
+  `price\n${'1\n'.repeat(600)}${middle}\n${'1\n'.repeat(600)}${more}`;
+for (const [when, more, restarts, isOld] of [
+  ['with the same size', '', false, false],
+  ['with more rows', '3\n', false, false],
+  ['while the task is stopped', '3\n', true, false],
+  ['after a start at an offset of version 0.12', '3\n', false, true],
+] as const)
+  test(`reports an export that changes only in its middle, ${when}`, async (bed) => {
+    bed.append('/in/a', prices(1));
+    const source = await bed.source({ file: '/in', format: 'CSV', mode: 'Import' });
+    assert.equal((await bed.read(source)).length, 1201);
+    if (isOld) {
+      bed.stored = (offset) => ({ position: offset?.position ?? 0, checksum: offset?.checksum ?? 0 });
+      await source.restart();
+    }
+    bed.append('/in/a.tmp', prices(1));
+    bed.env.disk.rename('/in/a.tmp', '/in/a');
+    assert.deepEqual([await bed.read(source), bed.errors.size], [[], 0]);
+    bed.append('/in/a.tmp', prices(2, more));
+    bed.env.disk.rename('/in/a.tmp', '/in/a');
+    if (restarts) await source.restart();
+    assert.deepEqual(await bed.read(source), []);
+    assert.match([...bed.errors.values()].join(), /was replaced, or changed .* reset this file's offset/);
+  });
 
 test('skips the NULs that copytruncate leaves, also after a restart', async (bed) => {
   const file = '/in/app.log';

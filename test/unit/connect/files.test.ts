@@ -221,6 +221,7 @@ describe('the file source', () => {
       ['a,b\n1,"2\n', /line 2 .*not closed/],
       [Buffer.from('a\n\xe9\n', 'latin1'), /line 2 .*windows-1252/],
       [utf16(CLEAN).subarray(2), /UTF-16/],
+      [Buffer.from('a\n\xe9\n', 'latin1'), /line 2 .*set encoding/, {}],
       ['PK\x03\x04', /xlsx/],
       ['{}\n{\n', /line 2 .*not valid JSON/, { format: 'ndjson' }],
       [`a\n${'x'.repeat(11)}`, /line 2 .*max\.line\.bytes/, { 'max.line.bytes': '10' }],

@@ -120,10 +120,7 @@ export class FileImporter {
         context.log.warn(
           `${filename} is a new file with the name of an imported one. Reading it from the start. ${ROTATION_REMEDY}`,
         );
-        this.readers.set(
-          filename,
-          new FileReader(config, context, filename, { position: 0, size: stat.size }),
-        );
+        this.readers.set(filename, new FileReader(config, context, filename, { position: 0 }));
         return [];
       });
       if (records === undefined) reader.setRemoved(false);

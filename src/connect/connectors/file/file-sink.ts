@@ -7,6 +7,7 @@ import { type SinkContext, type SinkTask, sinkConnector } from '../../core/conne
 import { DataError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { plainJson } from '../plain-json.ts';
+import { ignoringKeys } from '../unused-keys.ts';
 import { append, exclusively, openDurably, repairLastLine } from './append-file.ts';
 import { cellsOf, detectDelimiter, USUAL_DELIMITERS } from './csv-reader.ts';
 import { CsvWriter } from './csv-writer.ts';
@@ -198,7 +199,7 @@ export const fileSink = sinkConnector({
   config: KEYS,
   validate: fileProblems,
   // Several tasks would only wait for each other.
-  taskConfigs: () => [{}],
+  taskConfigs: (_config, _maxTasks, { settings }) => [ignoringKeys(settings)],
   async open(config, context) {
     const task = new FileSinkTask({ ...config, format: config.format.toLowerCase() }, context);
     await task.check();

@@ -48,7 +48,9 @@ class FileSourceTask implements SourceTask {
     const stat = await statAsync(context.env.disk, path);
     const isMany = namesManyFiles(file, stat);
     if (isMany && mode === 'follow') throw new DataError(cannotFollow(file));
-    if (isMany || mode === 'import') return new FileImporter({ ...config, mode: 'import' }, context);
+    // Without a mode, the user has not said that the files are finished.
+    if (isMany || mode === 'import')
+      return new FileImporter({ ...config, mode: mode ?? 'directory' }, context);
     if (stat !== undefined || context.offset({ filename: file }) !== undefined)
       return new FileFollower(config, context);
     context.progress.of(file).failed(new DataError(`${path} does not exist. The task waits for it.`));
