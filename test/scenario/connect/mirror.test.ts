@@ -374,7 +374,7 @@ describe('the positions of a mirror', () => {
   });
 
   withBroker(
-    'continues after a gap, or fails with the reset policy none',
+    'waits at a gap, continues with the reset policy earliest, and fails with none',
     async ({ cluster, env, admin, producer }) => {
       await secondCluster(cluster, env);
       await producer.sendMany(orders('a'));
@@ -389,6 +389,14 @@ describe('the positions of a mirror', () => {
       await cluster.sim.advance(4000);
       assert.match((await worker.taskStatus('m', 0)).trace ?? '', /Offsets 1 to 2 of orders-0 were deleted/);
       await worker.putConnector('m', mirror(A));
+      await cluster.sim.advance(30_000);
+      const { state, progress } = await worker.taskStatus('m', 0);
+      assert.match(
+        `${state} ${progress?.resources[0]?.error}`,
+        /^RUNNING .*Offsets 1 to 2 .* offset to 2, or set/,
+      );
+      assert.deepEqual(await copied(env), ['a']);
+      await worker.putConnector('m', mirror(A, { 'source.consumer.auto.offset.reset': 'earliest' }));
       await cluster.sim.advance(4000);
       assert.deepEqual(await copied(env), ['a', 'd']);
 
@@ -405,6 +413,51 @@ describe('the positions of a mirror', () => {
       assert.deepEqual(await copied(env), ['a', 'd', 'd']);
     },
   );
+
+  for (const kind of [
+    'transactional',
+    'compacted',
+    'transactional, with an offset of version 0.12',
+    'repartition',
+  ])
+    withBroker(
+      `finds no gap after retention in a topic that is ${kind}`,
+      async ({ cluster, env, admin, producer }) => {
+        await secondCluster(cluster, env);
+        const topic = kind === 'repartition' ? 'orders-repartition' : 'orders';
+        const policy = kind === 'compacted' ? 'compact,delete' : 'delete';
+        const configs = { 'cleanup.policy': policy, 'retention.ms': '10000', 'segment.ms': '1000' };
+        await admin.createTopics([{ name: topic, configs }]);
+        const worker = await startWorker(env, B);
+        await worker.putConnector('m', mirror(A, { 'config.properties.exclude': '.*' }));
+        const writer = new Producer(env, { bootstrapServers: A, transactionalId: 'w' });
+        await writer.initTransactions();
+        const record = (value: string) => ({ topic, key: 'k', value });
+        if (kind === 'compacted') await producer.send(record('a'));
+        else await writer.transaction(() => writer.send(record('a')));
+        await cluster.sim.advance(3000);
+        if (kind === 'transactional') {
+          const aborted = writer.transaction(() => writer.send(record('x')).then(() => assert.fail('abort')));
+          await assert.rejects(aborted, /abort/);
+          await cluster.sim.advance(3000);
+        }
+        await worker.stop('m');
+        await cluster.sim.advance(1000);
+        const partition = { cluster: 'a', topic, partition: 0 };
+        if (kind.endsWith('0.12')) await worker.alterOffsets('m', [{ partition, offset: { offset: 0 } }]);
+        if (kind === 'repartition') await producer.sendMany([record('purged'), record('purged')]);
+        await cluster.sim.advance(35_000);
+        assert.deepEqual(await read(env, A, topic), []);
+        await producer.send(record('b'));
+        await worker.resume('m');
+        await cluster.sim.advance(5000);
+        assert.deepEqual(
+          (await read(env, B, `a.${topic}`)).map(({ value }) => String(value)),
+          ['a', 'b'],
+        );
+      },
+      { 'log.retention.check.interval.ms': '1000', 'log.initial.task.delay.ms': '0' },
+    );
 
   withBroker('shows an outage of the source for as long as it lasts', async ({ cluster, env }) => {
     const worker = await startWorker(env, A);

@@ -181,24 +181,26 @@ describe('a sink with large records', () => {
     });
 });
 
-for (const [subject, settings, expected] of [
-  ['deleted records and ignored tombstones', {}, /Tombstones in data .*Records of data were skipped/],
-  [
-    'no deleted records if it has a reset policy',
-    { 'consumer.override.auto.offset.reset': 'earliest' },
-    /^Tombstones in data (?!.*deleted)/,
-  ],
+const DELETE = '{"op":"d"}';
+const MARKED = [{ key: '__streamkeeper.source', value: 'table=t' }];
+for (const [subject, before, headers, stops] of [
+  ['stops at a tombstone after a row', ['{"id":1}'], [], true],
+  ['stops at a first tombstone', [], [], true],
+  ['stops at a tombstone whose delete event was compacted away', ['{"op":"c"}'], MARKED, true],
+  ['skips the tombstone after a delete event', [DELETE], [], false],
+  ['skips a tombstone whose delete event an earlier task has sent', [], MARKED, false],
 ] as const)
-  withTasks(`a sink's status names ${subject}`, async (bench) => {
-    await endpoint(bench, () => 200);
-    await send(bench, numbers(1));
-    const first = bench.start(bench.host([httpSink]), HTTP);
-    await bench.until(async () => (await committed(bench)) === 1);
-    await first.stop();
-    await send(bench, numbers(2));
-    await bench.producer.send({ topic: 'data', value: null });
-    await bench.admin.deleteRecords([{ topic: 'data', partition: 0, beforeOffset: 3 }]);
-    const second = bench.start(bench.host([httpSink]), { ...HTTP, ...settings });
-    await bench.until(async () => (await committed(bench)) === 4);
-    assert.match(`${second.progressReport().warnings}`, expected);
+  withTasks(`the HTTP sink ${subject}`, async (bench) => {
+    const bodies = await endpoint(bench, () => 200);
+    await send(bench, [...before]);
+    await bench.producer.send({ topic: 'data', key: Buffer.of(0xff), value: null, headers: [...headers] });
+    await send(bench, ['last']);
+    const runner = bench.start(bench.host([httpSink]), HTTP);
+    if (stops) {
+      await bench.until(() => /^FAILED.*set behavior.on.null.values/.test(bench.status));
+      await runner.stop();
+      bench.start(bench.host([httpSink]), { ...HTTP, 'behavior.on.null.values': 'ignore' });
+    }
+    await bench.until(() => bodies.includes('last'));
+    assert.deepEqual(bodies, [...before, 'last']);
   });

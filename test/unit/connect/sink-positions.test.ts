@@ -37,7 +37,9 @@ describe("a sink's partition", () => {
     const { env } = new Simulation({ seed: 1 }).host('worker');
     const committed = { ...place, metadata: 'retained\n@5 first id 4' };
     const consumer = { assignment: () => [place], committed: async () => [committed] } as never;
-    const { feed } = new Handlers(consumer, { context: { cluster: { env } } } as never);
+    const { feed } = new Handlers(consumer, {
+      context: { cluster: { env }, subscription: { find: () => undefined } },
+    } as never);
     const traces: unknown[] = [];
     const progress = { of: () => ({ failed() {}, succeeded() {} }) };
     const session = {

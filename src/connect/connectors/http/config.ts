@@ -21,9 +21,9 @@ export const KEYS = {
   'batch.prefix': string('', { doc: 'With the format string, the text before the first record.' }),
   'batch.suffix': string('', { doc: 'With the format string, the text after the last record.' }),
   'batch.separator': string(',', { doc: 'With the format string, the text between records.' }),
-  'behavior.on.null.values': string('ignore', {
+  'behavior.on.null.values': string(null, {
     valid: oneOfAnyCase('IGNORE', 'DELETE', 'LOG', 'FAIL'),
-    doc: 'What a tombstone does. The value delete sends a DELETE request.',
+    doc: 'What a tombstone does. The value delete sends a DELETE request. Default: fail, unless it follows its delete event.',
   }),
   'auth.type': string('NONE', { valid: oneOfAnyCase('NONE', 'BASIC', 'OAUTH2'), doc: 'The authentication.' }),
   'connection.user': string(null, { doc: 'The user for BASIC.' }),

@@ -62,6 +62,7 @@ class MirrorSourceTask implements SourceTask {
       const state = reader.find(topic, partition);
       if (state === undefined) continue;
       state.next = offset + 1;
+      state.isPastMarker = true;
       records.push({
         topic: state.copy.name,
         partition,
@@ -72,6 +73,7 @@ class MirrorSourceTask implements SourceTask {
         ...positionOf(state),
       });
     }
+    for (const state of reader.passMarkers()) this.context.advance(positionOf(state));
     return records;
   }
 
