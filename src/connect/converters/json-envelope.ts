@@ -62,7 +62,7 @@ export function describedBy(json: Readonly<Record<string, unknown>>, prefix = ''
 
 /** Adds a default that is given as parsed JSON. */
 export function withJsonDefault(schema: Schema, json: unknown): Schema {
-  return isNull(json) ? schema : { ...schema, default: jsonReader(schema, true, 'default')(json) };
+  return isNull(json) ? schema : { ...schema, default: jsonReader(schema, 'always', 'default')(json) };
 }
 
 export function schemaOfJson(json: unknown, depth = 0): Schema {

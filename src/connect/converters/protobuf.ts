@@ -10,7 +10,6 @@ import { messageNamed } from '../../formats/protobuf/message-indexes.ts';
 import { type Messages, parseProto } from '../../formats/protobuf/proto-file.ts';
 import { DataError } from '../core/errors.ts';
 import { DECIMAL, type Schema, type SchemaType } from '../core/record.ts';
-import type { Discard } from './discards.ts';
 import { describedBy, withJsonDefault } from './json-envelope.ts';
 import { parseKeepingDigits, parseSchemaless } from './json-text.ts';
 import { FIELD_NAME, PARAMETER, protoText, WRAPPED } from './protobuf-schema.ts';
@@ -24,6 +23,7 @@ import {
   elementsOf,
   entriesOf,
   inner,
+  isInteger,
   isNull,
   mapOf,
   member,
@@ -116,39 +116,27 @@ const nameOf = (field: protobuf.Field): string => paramsOf(field)[FIELD_NAME] ??
 const isEntry = (type: protobuf.Type | undefined): boolean =>
   type?.name.endsWith('Entry') === true && type.fieldsArray.map(({ name }) => name).join() === 'key,value';
 
-function scalarReading(protoType: string, name: string, discard: Discard): Reading {
+function scalarReading(protoType: string, name: string): Reading {
   const same = (type: SchemaType): Reading => ({ schema: { type }, read: (value) => value });
   if (protoType === 'string' || protoType === 'bytes') return same(protoType);
   if (protoType === 'bool') return same('boolean');
   if (protoType === 'float' || protoType === 'double')
     return same(protoType === 'float' ? 'float32' : 'float64');
   if (/^(?:int|sint|sfixed)32$/.test(protoType)) return same('int32');
-  // As in Java, an unsigned value from 2^63 on becomes negative.
   return {
     schema: { type: 'int64' },
     read(value) {
-      const signed = typeof value === 'bigint' ? BigInt.asIntN(64, value) : value;
-      if (signed !== value) discard(`Field ${name} becomes negative, because it exceeds int64`);
-      return signed;
+      if (typeof value !== 'bigint' || isInteger(value, 64)) return value;
+      throw new DataError(
+        `Field ${name} exceeds int64, and would become negative: produce it as a string, or pass the records on with ByteArrayConverter`,
+      );
     },
   };
 }
 
-function messageReading(
-  type: protobuf.Type,
-  params: Params,
-  expansion: Expansion,
-  discard: Discard,
-): Reading {
+function messageReading(type: protobuf.Type, params: Params, expansion: Expansion): Reading {
   const time = TIMES.get(type.fullName);
-  if (time !== undefined) {
-    const read = (value: unknown): number => {
-      const fields = value as Numbers;
-      if (fields.nanos % 1e6 > 0) discard(`A ${type.name} is truncated to milliseconds`);
-      return time.read(fields);
-    };
-    return { schema: time.schema, read };
-  }
+  if (time !== undefined) return { schema: time.schema, read: (value) => time.read(value as Numbers) };
   if (type.fullName === DECIMAL_MESSAGE) {
     const text = (value: unknown): string =>
       decimalText(bufferOf(structOf(value).value), Number(structOf(value).scale));
@@ -161,7 +149,7 @@ function messageReading(
   const fields = type.fieldsArray.map((field) => ({
     field,
     name: nameOf(field),
-    ...expansion.of(() => fieldReading(field, expansion, discard)),
+    ...expansion.of(() => fieldReading(field, expansion)),
   }));
   const wrapped = fields.find(({ field }) => field === wrappedIn(type));
   if (wrapped !== undefined)
@@ -180,13 +168,13 @@ function messageReading(
   };
 }
 
-function fieldReading(field: protobuf.Field, expansion: Expansion, discard: Discard): Reading {
+function fieldReading(field: protobuf.Field, expansion: Expansion): Reading {
   const [params, message] = [paramsOf(field), messageOf(field)];
-  let one = scalarReading(field.type, field.name, discard);
-  if (message !== undefined) one = messageReading(message, params, expansion, discard);
+  let one = scalarReading(field.type, field.name);
+  if (message !== undefined) one = messageReading(message, params, expansion);
   else if (field.resolvedType !== null) one = { schema: { type: 'string' }, read: String };
   if (field instanceof protobuf.MapField) {
-    const keys = scalarReading(field.keyType, field.name, discard);
+    const keys = scalarReading(field.keyType, field.name);
     const schema: Schema = { type: 'map', keys: keys.schema, values: one.schema };
     const key = (text: unknown): unknown =>
       field.keyType === 'string' ? text : keys.read(parseSchemaless(String(text)));
@@ -225,10 +213,10 @@ function fieldReading(field: protobuf.Field, expansion: Expansion, discard: Disc
   };
 }
 
-function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean, discard: Discard): Write {
+function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean): Write {
   const wrapped = wrappedIn(type);
   if (wrapped !== undefined) {
-    const write = fieldWriter(wrapped, schema, useDefaults, discard);
+    const write = fieldWriter(wrapped, schema, useDefaults);
     return (value) => ({ [wrapped.name]: write(value) });
   }
   const time = TIMES.get(type.fullName);
@@ -243,7 +231,7 @@ function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean
   const fields = (schema.fields ?? []).map(({ name, schema: of }) => {
     const field = byName.get(name);
     if (field === undefined) throw new DataError(`Message ${type.name} has no field ${name}`);
-    return [name, field.name, fieldWriter(field, of, useDefaults, discard)] as const;
+    return [name, field.name, fieldWriter(field, of, useDefaults)] as const;
   });
   return (value) => {
     const [struct, message] = [structOf(value), {}];
@@ -252,10 +240,10 @@ function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean
   };
 }
 
-function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean, discard: Discard): Write {
+function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean): Write {
   const message = messageOf(field);
   const one = (of: Schema): Write =>
-    message === undefined ? (value) => value : messageWriter(message, of, useDefaults, discard);
+    message === undefined ? (value) => value : messageWriter(message, of, useDefaults);
   let write: Write;
   if (field instanceof protobuf.MapField) {
     const item = one(inner(schema, 'values'));
@@ -277,7 +265,9 @@ function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean
     if (!isNull(value)) return write(value);
     if (!schema.optional) throw new DataError(`Field ${field.name} is required, but is null`);
     if (!keepsNull)
-      discard(`Field ${field.name} gets its zero value in place of null, because it has no presence`);
+      throw new DataError(
+        `Field ${field.name} has no presence in the registered schema, so null would become its zero value: make it optional there, or set auto.register.schemas=true`,
+      );
     return null;
   };
 }
@@ -304,25 +294,28 @@ function layoutOf({ type, name, parameters, fields, items, keys, values }: Schem
 export const ProtobufConverter = registryConverter('ProtobufConverter', {
   type: 'PROTOBUF',
   text: protoText,
-  encoder(registered, schema, useDefaults, _isOwnSchema, discard) {
+  encoder(registered, schema, useDefaults) {
     const { name: message, type } = messageFor(registered, schema);
-    const write = messageWriter(type, schema, useDefaults, discard);
+    const write = messageWriter(type, schema, useDefaults);
     return (value) => registered.encode(write(value), { message });
   },
   meaning(registered, schema) {
     const { name, type } = messageFor(registered, schema);
-    return [name, layoutOf(messageReading(type, {}, new Expansion(), () => undefined).schema)];
+    return [name, layoutOf(messageReading(type, {}, new Expansion()).schema)];
   },
-  decoder(registered, discard) {
+  decoder(registered) {
     const file = messagesOf(registered);
     const readings = new Map<string | undefined, Reading>();
-    const onUnknownField = (message: string, number: number): void =>
-      discard(`Field number ${number} of ${message} is dropped: register the schema that the producer uses`);
+    const onUnknownField = (message: string, number: number): never => {
+      throw new DataError(
+        `Field number ${number} of ${message} would be dropped: produce with a schema that has it, or pass the records on with ByteArrayConverter`,
+      );
+    };
     return (bytes, options) => {
       const reporting = { onUnknownField, ...options };
       const { name, value } = registered.decode(bytes, reporting);
       const { schema, read } = getOrPut(readings, name, () => {
-        const reading = messageReading(messageNamed(file, name).type, {}, new Expansion(), discard);
+        const reading = messageReading(messageNamed(file, name).type, {}, new Expansion());
         const isNamed = reading.schema.type === 'struct' && name !== 'ConnectDefault1';
         return isNamed ? { read: reading.read, schema: { name, ...reading.schema } } : reading;
       });

@@ -10,7 +10,8 @@ import {
   twosComplement,
 } from '../../formats/common/decimals.ts';
 import { DataError } from '../core/errors.ts';
-import { DATE, type Field, type Schema, TIME, TIMESTAMP } from '../core/record.ts';
+import { DATE, type Schema, TIME, TIMESTAMP } from '../core/record.ts';
+import { ExactNumber } from './json-text.ts';
 
 export type Struct = Record<string, unknown>;
 
@@ -35,15 +36,12 @@ export function isInteger(value: unknown, bits: number): value is number | bigin
 export const member = (struct: Struct, name: string): unknown =>
   Object.hasOwn(struct, name) ? (struct[name] ?? null) : null;
 
-export function fieldValue(struct: Struct, { name, schema }: Field, useDefault: boolean): unknown {
-  return member(struct, name) ?? (useDefault ? (schema.default ?? null) : null);
-}
-
 /** Names the type of a value. Errors never quote a value, which may be personal data. */
 function typeName(value: unknown): string {
   if (isNull(value)) return 'null';
   if (Array.isArray(value)) return 'an array';
   if (isUint8Array(value)) return 'bytes';
+  if (value instanceof ExactNumber) return 'a number with more digits than float64';
   return typeof value === 'object' ? 'an object' : `a ${typeof value}`;
 }
 

@@ -13,6 +13,7 @@ const POLICY = 'connector.client.config.override.policy';
 const POLICY_NAME =
   /^(?:org\.apache\.kafka\.connect\.connector\.policy\.)?(All|Principal|None)(?:ConnectorClientConfigOverridePolicy)?$/;
 const PRINCIPAL_KEYS = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config'];
+const ENVELOPE_FIELD = /^(?:before|after|source|transaction|op|ts_[mun]s)$/;
 const CLIENTS = { producer: parseProducerConfig, consumer: parseConsumerConfig, admin: parseAdminConfig };
 
 type Problems = Generator<ConfigProblem>;
@@ -30,6 +31,20 @@ function* aliasProblems(config: Settings): Problems {
       yield { key, message: `There is no predicate ${predicate}: add it to predicates` };
     if (!predicate && config[negate]?.trim().toLowerCase() === 'true')
       yield { key: negate, message: `There is no predicate to negate: set ${key}` };
+  }
+}
+
+/** A first transform that hides columns would miss them, because they are nested in the change event. */
+function* hiddenColumnProblems(config: Settings): Problems {
+  const prefix = `transforms.${itemsOf(config['transforms'])[0]}.`;
+  if (!/(?:^|\.)(?:Mask|Replace)Field\$Value$/.test(config[`${prefix}type`]?.trim() ?? '')) return;
+  for (const key of ['fields', 'exclude', 'include', 'blacklist', 'whitelist']) {
+    const name = itemsOf(config[prefix + key]).find((one) => !ENVELOPE_FIELD.test(one));
+    if (name !== undefined)
+      yield {
+        key: prefix + key,
+        message: `${name} is not a field of a change event. For a column, apply ExtractNewRecordState first, or use column.exclude.list or a column mask`,
+      };
   }
 }
 
@@ -105,7 +120,7 @@ function* overrideProblems(config: Settings, worker: Settings, clientSettings: S
 
 export function* commonProblems(
   config: Settings,
-  type: string,
+  connector: { readonly kind: string; readonly name: string } | undefined,
   {
     workerSettings,
     clientSettings,
@@ -117,7 +132,8 @@ export function* commonProblems(
   if (/^\.\.?$|\p{Cs}/u.test(config['name'] ?? ''))
     yield { key: 'name', message: 'This name cannot be part of a URL: choose another' };
   yield* aliasProblems(config);
-  if (type === 'sink') yield* sinkProblems(config);
+  if (connector?.name === 'PostgresSource') yield* hiddenColumnProblems(config);
+  if (connector?.kind === 'sink') yield* sinkProblems(config);
   else yield* sourceProblems(config, workerSettings);
   yield* overrideProblems(config, workerSettings, clientSettings);
 }

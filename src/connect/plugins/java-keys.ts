@@ -153,8 +153,16 @@ const REGISTRY_CONVERTER = [
     ),
   ),
   ...onlyIf(
-    (use) => use.isSink || isDisabled(use, 'replace.null.with.default'),
-    ignored('ignore.default.for.nullables', 'null is not replaced with a default', BOOLEAN),
+    ({ isSink }) => isSink,
+    ignored('ignore.default.for.nullables', 'a sink writes no records', BOOLEAN),
+  ),
+  ...onlyIf(
+    ({ config, prefix = '' }) => !TRUE.test(config[`${prefix}replace.null.with.default`]?.trim() ?? ''),
+    ignored(
+      'ignore.default.for.nullables',
+      'null is replaced only with replace.null.with.default=true',
+      TRUE,
+    ),
   ),
   ...onlyIf(
     (use) => isDisabled(use, 'auto.register.schemas'),

@@ -74,7 +74,7 @@ export class Plugins extends PluginTable implements PluginsApi {
     const connector = await this.connector(values['connector.class'] ?? '').catch(() => undefined);
     const config = this.#withWorkerConverters({ ...connector?.defaults, ...values });
     const { groups, problems: unloadable } = await keyGroups(this, config);
-    const problems = [...unloadable, ...commonProblems(config, connector?.kind ?? 'unknown', this.#options)];
+    const problems = [...unloadable, ...commonProblems(config, connector, this.#options)];
     const findings = await this.#findings(values);
     // A plugin that also reports a problem as a warning can run with the stored value.
     const isTolerated = ({ key, message }: ConfigProblem): boolean =>

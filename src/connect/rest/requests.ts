@@ -4,7 +4,7 @@ import { errorMessage } from '../../base/error-message.ts';
 import { isObject } from '../../base/json.ts';
 import { HttpError, type HttpRequest } from '../../http/http-server.ts';
 import { textOfFile } from '../../storage/text-file.ts';
-import { parseSchemaless } from '../converters/json-text.ts';
+import { ExactNumber, parseSchemaless } from '../converters/json-text.ts';
 import type { ConnectorOffset, Properties, TargetState } from '../worker/worker-api.ts';
 
 /** A configuration is stored in one record, and brokers accept 1 MiB by default. */
@@ -42,7 +42,7 @@ export async function readJson(request: HttpRequest): Promise<unknown> {
 export function patchOf(value: unknown): Record<string, string | null> {
   if (!isObject(value)) throw invalid('The configuration must be an object of keys and values');
   const entries = Object.entries(value).map(([key, item]): [string, string | null] => {
-    if (item !== null && typeof item === 'object')
+    if (item !== null && typeof item === 'object' && !(item instanceof ExactNumber))
       throw invalid(`${key} must be a string: write a list with commas, and nested keys with dots`);
     return [key, item === null || item === undefined ? null : String(item)];
   });

@@ -2,7 +2,7 @@
 import { getOrPut } from '../../base/collections.ts';
 import { type KeptNumbers, markedNumberText, parseMarkingNumbers } from '../../base/exact-json.ts';
 import { put } from '../../formats/common/definitions.ts';
-import { int64Of } from '../converters/json-text.ts';
+import { int64Of, isRounded } from '../converters/json-text.ts';
 import { inner, isInteger, isNull, isStruct, member } from '../converters/values.ts';
 import { DataError } from '../core/errors.ts';
 import type { Schema } from '../core/record.ts';
@@ -54,6 +54,7 @@ function schemaOf(all: readonly unknown[], name: string, keepsNulls: boolean, de
 }
 
 function numberOf(schema: Schema, text: string): number | bigint {
+  if (isFloatText(text) && isRounded(text)) throw new DataError('a number has more digits than float64');
   const value = isFloatText(text) ? Number(text) : int64Of(text);
   const fits = typeof value === 'bigint' ? schema.type === 'int64' : Number.isFinite(value);
   if (value === undefined || !fits) throw new DataError('a number is too large for its type');

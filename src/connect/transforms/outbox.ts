@@ -9,7 +9,7 @@ import { DataError } from '../core/errors.ts';
 import { type PluginContext, transform } from '../core/plugin.ts';
 import { type Schema, type SchemaAndValue, TIMESTAMP } from '../core/record.ts';
 import { warningOnce } from '../core/warnings.ts';
-import { isEnvelope } from './envelope.ts';
+import { isEnvelope, UNITS_PER_MS } from './envelope.ts';
 import { payloadExpander } from './json-payload.ts';
 import { fieldNamed, fieldsOf, perSchema, structLike } from './parts.ts';
 import { renaming, renamingProblems } from './renaming.ts';
@@ -18,12 +18,6 @@ const PLACEMENT = 'table.fields.additional.placement';
 const PLACEMENT_SYNTAX = /^[^:]+:\s*(?:header|envelope|partition)\s*(?::[^:]+)?$/i;
 const BEHAVIORS = oneOfAnyCase('WARN', 'ERROR', 'FATAL');
 const MAX_CACHED_SCHEMAS = 1000;
-const UNITS_PER_MS: ReadonlyMap<string | undefined, bigint> = new Map([
-  [TIMESTAMP, 1n],
-  ['io.debezium.time.Timestamp', 1n],
-  ['io.debezium.time.MicroTimestamp', 1000n],
-  ['io.debezium.time.NanoTimestamp', 1_000_000n],
-]);
 
 const CONFIG = {
   'table.field.event.id': string('id', { doc: 'The column for the header id.' }),
@@ -94,7 +88,7 @@ function timestampOf(row: Row, name: string): number | undefined {
   if (name === '') return undefined;
   const { schema, value } = column(row, name, 'table.field.event.timestamp');
   if (isNull(value)) return undefined;
-  const units = UNITS_PER_MS.get(schema?.name);
+  const units = schema?.name === TIMESTAMP ? 1n : UNITS_PER_MS.get(schema?.name);
   if (units !== undefined && isInteger(value, 64)) return Number(BigInt(value) / units);
   // Without an offset, `Date.parse` would use the machine's time zone instead of UTC.
   const text = String(value).replace(/[T ][\d:.]+$/, '$&Z');

@@ -26,15 +26,21 @@ interface Case {
   apache: Result;
 }
 
+const THEIR_DEFAULTS = { 'replace.null.with.default': 'true' };
+
 /** The counterpart of tools/golden/ConnectTransforms.java. */
 async function run(one: Case): Promise<Result> {
-  const json = await converterOf('JsonConverter', one.converter);
+  const json = await converterOf('JsonConverter', { ...THEIR_DEFAULTS, ...one.converter });
   const header = await converterOf('SimpleHeaderConverter');
   const { schema, value } = await json.toConnect('t', one.value === null ? null : Buffer.from(one.value));
   const original = { topic: 'shop.public.orders', partition: 3, offset: 42 };
   const input = { ...original, original, key: null, value, valueSchema: schema, timestamp: 1710058530123 };
   const plugin = one.type === '' ? undefined : await plugins.transform(one.type);
-  const record = (plugin?.create(...(await configured(plugin, one.settings))) ?? ((same) => same))(input);
+  // Apache's Flatten ignores the key.
+  const settings = is(one, 'Flatten')
+    ? { ...one.settings, ...THEIR_DEFAULTS }
+    : { ...THEIR_DEFAULTS, ...one.settings };
+  const record = (plugin?.create(...(await configured(plugin, settings))) ?? ((same) => same))(input);
   assert.ok(record);
   const headers = [];
   for (const { key, schema, value } of record.headers ?? [])
@@ -72,8 +78,16 @@ const is = (one: Case, ...types: string[]) => types.includes(one.type.replace('$
 /** The first entry that matches a case counts it. The counts are exact, so that no new difference hides behind a known one. */
 const DIFFERENCES: { reason: string; count: number; matches(one: Case, ours: Result): boolean }[] = [
   {
+    reason: 'Apache rounds a number without a schema to a double',
+    count: 15,
+    matches: (one, ours) =>
+      !hasSchema(one) &&
+      JSON.stringify(ours).includes('12345678901234567.89') &&
+      isSame(ours, one.apache, byValue),
+  },
+  {
     reason: 'JavaScript has one type of number, so without a schema 10.0 is written as 10',
-    count: 98,
+    count: 96,
     matches: (one, ours) => !hasSchema(one) && isSame(ours, one.apache, byValue),
   },
   {
@@ -119,7 +133,7 @@ const DIFFERENCES: { reason: string; count: number; matches(one: Case, ours: Res
   },
   {
     reason: 'A JavaScript date ends in the year 275760, and a later time is most likely in the wrong unit',
-    count: 4,
+    count: 2,
     matches: (one, ours) => /outside the range of dates/.test(ours.error ?? '') && has(one, /\d{14}/),
   },
   {
@@ -156,7 +170,7 @@ const DIFFERENCES: { reason: string; count: number; matches(one: Case, ours: Res
   },
   {
     reason: "Apache's JsonConverter cannot write a date without a schema, and ours writes milliseconds",
-    count: 95,
+    count: 89,
     matches: (one, ours) =>
       !hasSchema(one) &&
       onlyApacheFails(one, ours) &&
@@ -170,6 +184,48 @@ const DIFFERENCES: { reason: string; count: number; matches(one: Case, ours: Res
       onlyApacheFails(one, ours) &&
       hasSchema(one) &&
       !has(one, /^{"schema":{"type":"struct"/),
+  },
+  {
+    reason: 'Apache wraps or clamps a number that does not fit its type',
+    count: 17,
+    matches: (one, ours) => /does not fit int/.test(ours.error ?? '') && has(one, /\d{3}|E\d/i),
+  },
+  {
+    reason: 'Apache casts a fraction, and every string except true, to false',
+    count: 12,
+    matches: (one, ours) =>
+      /boolean$/.test(one.settings.spec ?? '') &&
+      /false/.test(one.apache.value ?? '') &&
+      (ours.error === undefined ? has(one, /"yes"|"1"|0\.\d/) : /not true, false/.test(ours.error)),
+  },
+  {
+    reason: 'Apache reads and writes S as milliseconds, where users mean a fraction',
+    count: 7,
+    matches: (one, ours) =>
+      bothSucceed(one, ours) && /S{6}|S{3}.*:30\.(?:5|123456)\D/.test(`${one.settings.format} ${one.value}`),
+  },
+  {
+    reason: 'Without AM or PM, Apache reads the hour 12 as midnight',
+    count: 4,
+    matches: (one, ours) =>
+      bothSucceed(one, ours) && /hh:mm:ss$/.test(one.settings.format ?? '') && has(one, / 12:/),
+  },
+  {
+    reason:
+      'Apache accepts the year of the week beside a month, and writes hours from 1 to 12 without AM or PM',
+    count: 34,
+    matches: (_, ours) =>
+      /format: In the date pattern (?:YYYY-?MM|.*hh:mm:ss,|yyyy.ww)/.test(ours.error ?? ''),
+  },
+  {
+    reason: 'Apache reads February 30 as a day in March',
+    count: 2,
+    matches: (one, ours) => /does not exist/.test(ours.error ?? '') && has(one, /-02-30/),
+  },
+  {
+    reason: 'Without unix.precision, a time after the year 9999 is most likely in another unit',
+    count: 3,
+    matches: (one, ours) => /after the year 9999/.test(ours.error ?? '') && has(one, /\d{15}/),
   },
 ];
 

@@ -190,7 +190,7 @@ for (const [name, type, note, schema] of TAKEN_OVER)
     const registry = await registryOf(t);
     const id = registry.add('t-value', { type, schema });
     const settings = { [URL_KEY]: registry.url, 'auto.register.schemas': 'false' };
-    const value = { id: 1, note: null, address: { city: 'Oslo' } };
+    const value = { id: 1, note, address: { city: 'Oslo' } };
     const latest = await open(t, { ...settings, 'use.latest.version': 'true' }, name);
     const bytes = await latest.fromConnect('t', orderWith({ type: 'int32' }), value);
     assert.equal(bytes?.readInt32BE(1), id);
@@ -198,7 +198,12 @@ for (const [name, type, note, schema] of TAKEN_OVER)
     registry.add('t-value', { type, schema: 'not a schema' });
     const converter = await open(t, settings, name);
     assert.deepEqual(await converter.fromConnect('t', orderWith({ type: 'int32' }), value), bytes);
-    assert.deepEqual((await converter.toConnect('t', bytes)).value, { ...value, note });
+    assert.deepEqual((await converter.toConnect('t', bytes)).value, value);
+    if (type === 'PROTOBUF')
+      await assert.rejects(
+        async () => converter.fromConnect('t', orderWith({ type: 'int32' }), { ...value, note: null }),
+        /note has no presence/,
+      );
     await assert.rejects(async () => converter.fromConnect('t', orderWith({ type: 'int64' }), value), {
       errorCode: 40403,
     });

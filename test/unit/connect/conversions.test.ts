@@ -17,16 +17,41 @@ import { outboxCase, RECORDINGS } from '../../support/connect/debezium-cases.ts'
 import { goldenText } from '../../support/golden.ts';
 import { setVariable } from '../../support/variables.ts';
 
+const THEIR_DEFAULTS = {
+  'replace.null.with.default': 'true',
+  'delegate.converter.type.replace.null.with.default': 'true',
+  'skipped.operations': 't',
+};
+/** Apache replaces a character, wraps a number, or reads NaN as 0 and any string as false. */
+const REFUSED = [
+  'StringConverter converter.encoding=ISO-8859-1: text',
+  'Cast$Value spec=id:int8,text:float64,at:string,other:int32: row',
+  'Cast$Value spec=id:int8,text:float64,at:string,other:int32: plainRow',
+  'Cast$Key spec=int16: long',
+  'Cast$Key spec=int16: double',
+  'Cast$Key spec=boolean: digits',
+];
+/** Apache replaces null in a header, and casts a fraction to false. */
+const CORRECTED: Record<string, [string, string]> = {
+  'SimpleHeaderConverter: row': ['\\"none\\"', 'null'],
+  'Cast$Key spec=boolean: float': ['"payload\\":false', '"payload\\":true'],
+  'Cast$Value spec=a:string,b:int64,c:float64,d:boolean,date:string,time:int64,at:string: logical': [
+    '"d\\":false',
+    '"d\\":true',
+  ],
+};
+
 /** The counterpart of tools/golden/ConnectConversions.java. */
 async function run(one: ConversionCase): Promise<unknown> {
   const [key, value] = [await fromEnvelope(one.key), await fromEnvelope(one.value)];
+  const config = { ...THEIR_DEFAULTS, ...one.config };
   const headerText = async (header: SchemaAndValue) =>
     (
       await (await converterOf('SimpleHeaderConverter')).fromConnect('t', header.schema, header.value)
     )?.toString('latin1') ?? null;
   if (one.plugin.endsWith('HeaderConverter')) return headerText(value);
   if (one.plugin.endsWith('Converter')) {
-    const converter = await converterOf(one.plugin, one.config);
+    const converter = await converterOf(one.plugin, config);
     const bytes = await converter.fromConnect('t', value.schema, value.value);
     return [bytes?.toString('latin1') ?? null, await toEnvelope(await converter.toConnect('t', bytes))];
   }
@@ -44,7 +69,7 @@ async function run(one: ConversionCase): Promise<unknown> {
   const plugin = await (one.plugin.includes('.predicates.')
     ? plugins.predicate(one.plugin)
     : plugins.transform(one.plugin));
-  const apply = plugin.create(...(await configured(plugin, one.config)));
+  const apply = plugin.create(...(await configured(plugin, config)));
   const [result, again] = [apply(record), apply(record)];
   if (result === null || typeof result === 'boolean') return result ?? 'dropped';
   assert.deepEqual(again, result, 'the input was changed');
@@ -82,6 +107,11 @@ describe('converters, transforms and predicates', () => {
       for (const name of Object.keys(golden))
         if (name.startsWith('ByLogicalTableRouter') && Array.isArray(golden[name]))
           golden[name][2] = golden[name][2]?.replace('"note":"none"', '"note":null') ?? null;
+      for (const name of Object.keys(golden)) {
+        const correction = CORRECTED[name];
+        if (correction) golden[name] = JSON.parse(JSON.stringify(golden[name]).replace(...correction));
+        if (REFUSED.includes(name)) golden[name] = 'error';
+      }
       assert.equal(Object.keys(golden).length, cases.length);
       const differences = [];
       for (const one of cases) {
@@ -118,6 +148,22 @@ describe('converters, transforms and predicates', () => {
       converter.toConnect('t', Buffer.from(`{"schema":{"type":"string"},"payload":"${text}"}`, 'latin1'));
     assert.equal((await read('\xef\xbf\xbd')).value, '\ufffd');
     assert.throws(() => read('\xfc'), /not valid UTF-8/);
+  });
+
+  it('use a default for a missing member, and refuse a member or digits that the schema does not keep', async () => {
+    const field = '{"type":"double","optional":true,"default":1,"field":"a"}';
+    const json = await converterOf('JsonConverter');
+    const read = async (payload: string) =>
+      (
+        await json.toConnect(
+          't',
+          Buffer.from(`{"schema":{"type":"struct","fields":[${field}]},"payload":${payload}}`),
+        )
+      ).value;
+    assert.deepEqual([await read('{}'), await read('{"a":null}')], [{ a: 1 }, { a: null }]);
+    assert.deepEqual(await read('{"a":0.10000000000000001}'), { a: 0.1 });
+    await assert.rejects(read('{"b":1}'), /Field b would be dropped.*schemas.enable=false/);
+    await assert.rejects(read('{"a":9007199254740993.5}'), /Field a would be rounded/);
   });
 
   it('read alternating schemas of one topic, and reuse each', async () => {
@@ -194,6 +240,7 @@ describe('converters, transforms and predicates', () => {
     for (const payload of [
       '{"a":123456789012345678901}',
       '{"a":[0.5,9007199254740993]}',
+      '{"a":1234.123456789012345678}',
       '['.repeat(5000) + ']'.repeat(5000),
     ])
       assert.equal(await expanded(payload), payload);

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configured, plugins } from '../../support/connect/conversion-plugins.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+import { configured, fromEnvelope, plugins } from '../../support/connect/conversion-plugins.ts';
 
 async function created(type: string, settings: Record<string, string>) {
   const plugin = await plugins.transform(type);
-  const [config, context] = await configured(plugin, settings);
-  const warnings = (plugin.warnings?.(config, context) ?? []).map(({ message }) => message);
-  const log = { ...context.log, warn: (text: string) => void warnings.push(text) };
-  const transform = plugin.create(config, { ...context, log });
-  return { transform, warnings, apply: (value: unknown) => transform({ topic: 't', value })?.value };
+  const transform = plugin.create(...(await configured(plugin, settings)));
+  return { transform, apply: (value: unknown) => transform({ topic: 't', value })?.value };
 }
 
 const timestamps = (format: string, type = 'unix') =>
@@ -24,7 +22,10 @@ test('TimestampConverter reads hours, weeks, padded days and zone names', async 
     ['yyyy-DDD', '2024-070', '2024-03-10'],
     ['yyyy.ww', '2024.11', '2024-03-10'],
     ['YYYY-ww EEE', '2025-01 Tue', '2024-12-31'],
-    ['YYYY-MM-dd', '2024-03-10', '2023-12-31'],
+    ['yyyy-MM-dd hh:mm', '2024-03-10 12:15', '2024-03-10T12:15Z'],
+    ['yyyy-MM-dd HH:mm a', '2024-03-10 03:15 PM', '2024-03-10T15:15Z'],
+    ['yyyy-MM-dd HH:mm', '2024-03-10 03:15:00+00:00', '2024-03-10T03:15Z'],
+    ['ss.SSS', '01.5', '1970-01-01T00:00:01.500Z'],
     ['MMM d yyyy', 'Mar  5 2024', '2024-03-05'],
     ['yyyy-MM-dd HH z', '2024-07-10 08 CET', '2024-07-10T07:00Z'],
     ['yyyy-MM-dd HH z', '2024-07-10 08 PDT', '2024-07-10T15:00Z'],
@@ -33,28 +34,65 @@ test('TimestampConverter reads hours, weeks, padded days and zone names', async 
 });
 
 test('TimestampConverter writes the last days of a year in week 1 of the next', async () => {
-  const { apply, warnings } = await timestamps('YYYY YY ww DDD kk KK', 'string');
+  const { apply } = await timestamps('YYYY YY ww DDD kk KK', 'string');
   assert.equal(apply(Date.parse('2024-12-31T00:30Z')), '2025 25 01 366 24 00');
-  assert.deepEqual(warnings, []);
 });
 
-test('misleading date patterns keep the result of Java and get a warning', async () => {
-  for (const format of ['ss.SSSSSS', 'YYYY-MM-dd', 'yyyy-MM-DD']) {
-    assert.equal((await timestamps(format)).warnings.length, 1, format);
-    assert.equal((await created('TimestampRouter', { 'timestamp.format': format })).warnings.length, 1);
+test('TimestampConverter refuses a time that does not exist, or that it would read in part', async () => {
+  for (const [format, text] of [
+    ['yyyy-MM-dd', '2025-02-29'],
+    ['yyyy-DDD', '2025-366'],
+    ['dd/MM/yyyy', '25/03/25'],
+    ['HH:mm', '24:01'],
+    ['HH:mm', '08:60'],
+    ['HH:mm', '08:15:30 PM'],
+    ['HH:mm', '08:15 CET'],
+  ] as const) {
+    const { apply } = await timestamps(format);
+    assert.throws(() => apply(text), /Correct the date pattern/, text);
   }
-  const { apply, warnings } = await timestamps('ss.SSS');
-  assert.deepEqual([apply('01.123'), warnings.length], [1123, 0]);
-  assert.deepEqual([apply('01.123456'), apply('01.5'), warnings.length], [124456, 1005, 1]);
 });
 
-test('Cast warns once about a string that is not a boolean, without quoting it', async () => {
-  const { apply, warnings } = await created('Cast$Value', { spec: 'paid:boolean' });
-  const paid = (...texts: string[]) => texts.map((text) => apply({ paid: text }));
-  assert.deepEqual([paid('TRUE', 'false'), warnings], [[{ paid: true }, { paid: false }], []]);
-  assert.deepEqual(paid('secret', '1', 'yes'), Array(3).fill({ paid: false }));
-  assert.equal(warnings.length, 1);
-  assert.match(warnings.join(), /^(?!.*secret).*field paid/);
+test("TimestampConverter reads Debezium's dates and times in their units", async () => {
+  const { transform } = await timestamps('yyyy-MM-dd HH', 'string');
+  for (const [name, value, expected] of [
+    ['Date', 1, '1970-01-02 00'],
+    ['MicroTime', 3_600_000_000, '1970-01-01 01'],
+    ['NanoTimestamp', 1_700_000_000_000_000_000n, '2023-11-14 22'],
+  ] as const) {
+    const valueSchema = {
+      type: name === 'Date' ? 'int32' : 'int64',
+      name: `io.debezium.time.${name}`,
+    } as const;
+    assert.equal(transform({ topic: 't', value, valueSchema })?.value, expected);
+  }
+});
+
+test('a misleading date pattern is refused, and a stored one fails only at a time that it changes', async () => {
+  const plugin = await plugins.transform('TimestampRouter');
+  const [, context] = await configured(plugin, {});
+  for (const format of ['YYYY-MM-dd', 'yyyy-MM-DD', 'yyyy-mm-dd', 'yyyy-MM-dd-hh', 'yyyy.ww']) {
+    const settings = { 'timestamp.format': format };
+    await assert.rejects(configured(plugin, settings), /In the date pattern .* Use /);
+    const stored = plugin.create(parseConfig(plugin.config, settings), context);
+    const route = (time: string) => stored({ topic: 't', value: '', timestamp: Date.parse(time) })?.topic;
+    assert.match(route('2024-01-01T01:01Z') ?? '', /^t-2024.01/);
+    assert.throws(() => route('2024-12-31T15:00Z'), /In the date pattern/);
+  }
+});
+
+test('Cast drops the fraction of a number with many digits, and refuses one that is too large', async () => {
+  const { value } = await fromEnvelope('{"schema":null,"payload":9007199254740993.5}');
+  assert.equal((await created('Cast$Value', { spec: 'int64' })).apply(value), 9007199254740993n);
+  const { apply } = await created('Cast$Value', { spec: 'float32' });
+  assert.throws(() => apply(1e300), /does not fit float32/);
+});
+
+test('without a schema, a renamed or flattened field does not replace another', async () => {
+  const renaming = await created('ReplaceField$Value', { renames: 'a:b' });
+  assert.throws(() => renaming.apply({ a: 1, b: 2 }), /two fields named b/);
+  const flattening = await created('Flatten$Value', {});
+  assert.throws(() => flattening.apply({ a: { b: 1 }, 'a.b': 2 }), /two fields named a.b/);
 });
 
 test('Cast to float32 without a schema keeps the shortest digits', async () => {
@@ -87,40 +125,10 @@ test('HeaderFrom moves a field out of the key and its schema', async () => {
   );
 });
 
-test('a transform warns once of a replaced null, unless the setting is explicit or the field is dropped', async () => {
-  const schema = { type: 'boolean', optional: true, default: true } as const;
-  const valueSchema = { type: 'struct', fields: [{ name: 'a', schema }] } as const;
-  for (const [type, settings, expected, count] of [
-    ['ReplaceField', { renames: 'a:b' }, { b: true }, 1],
-    ['ReplaceField', { exclude: 'a' }, {}, 0],
-    ['ReplaceField', { 'replace.null.with.default': 'true' }, { a: true }, 0],
-    ['ReplaceField', { 'replace.null.with.default': 'false' }, { a: null }, 0],
-    ['ExtractField', { field: 'a' }, true, 1],
-    ['Cast', { spec: 'a:string' }, { a: 'true' }, 1],
-    ['Flatten', {}, { a: true }, 1],
-    ['Flatten', { 'replace.null.with.default': 'true' }, { a: true }, 0],
-    ['Flatten', { 'replace.null.with.default': 'false' }, { a: true }, 1],
-  ] as const) {
-    const { transform, warnings } = await created(`${type}$Value`, settings);
-    const apply = () => transform({ topic: 't', valueSchema, value: { a: null } })?.value;
-    assert.deepEqual([apply(), apply(), warnings.length], [expected, expected, count], type);
-  }
-});
-
-test("Flatten's warning names the whole path of a field", async () => {
-  const city = { name: 'city', schema: { type: 'string', optional: true, default: 'Oslo' } } as const;
-  const billing = { name: 'billing', schema: { type: 'struct', fields: [city] } } as const;
-  const { transform, warnings } = await created('Flatten$Value', {});
-  transform({
-    topic: 't',
-    valueSchema: { type: 'struct', fields: [billing] },
-    value: { billing: { city: null } },
-  });
-  assert.match(warnings.join(), /the field billing\.city its default/);
-});
-
-test('ExtractNewRecordState warns of a dropped truncate event', async () => {
-  const { apply, warnings } = await created('ExtractNewRecordState', {});
-  assert.equal(apply({ op: 't', before: null, after: null, source: { connector: 'postgresql' } }), undefined);
-  assert.match(warnings.join(), /drops the truncate events of t/);
+test('ExtractNewRecordState fails at a truncate event, unless it skips those or deletes', async () => {
+  const event = { op: 't', before: null, after: null, source: { connector: 'postgresql' } };
+  const { apply } = await created('ExtractNewRecordState', {});
+  assert.throws(() => apply(event), /TRUNCATE .* skipped.operations=t/);
+  for (const settings of [{ 'skipped.operations': 't' }, { 'delete.tombstone.handling.mode': 'drop' }])
+    assert.equal((await created('ExtractNewRecordState', settings)).apply(event), undefined);
 });

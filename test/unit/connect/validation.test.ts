@@ -42,7 +42,7 @@ describe("a connector's configuration", () => {
     for (const policy of ['All', 'Principal', java]) assert.deepEqual(await errors(policy), []);
   });
 
-  it('gets a warning for a date pattern with an unexpected result', async () => {
+  it('is refused for a date pattern with an unexpected result', async () => {
     const { problems, warnings } = await pluginsOf().validate({
       ...SINK,
       transforms: 'a,b',
@@ -52,10 +52,19 @@ describe("a connector's configuration", () => {
       'transforms.b.target.type': 'string',
       'transforms.b.format': 'ss.SSSSSS',
     });
-    assert.deepEqual(
-      [problems, warnings?.map(({ key }) => key)],
-      [[], ['transforms.a.timestamp.format', 'transforms.b.format']],
-    );
+    assert.deepEqual([problems.map(({ key }) => key), warnings], [['transforms.a.timestamp.format'], []]);
+  });
+
+  it('is refused if it would hide a column of change events that are not unwrapped', async () => {
+    const { problems } = await pluginsOf().validate({
+      name: 'a',
+      'connector.class': 'PostgresSource',
+      transforms: 'mask',
+      'transforms.mask.type': 'MaskField$Value',
+      'transforms.mask.fields': 'ts_ms,email',
+    });
+    const problem = problems.find(({ key }) => key === 'transforms.mask.fields');
+    assert.match(problem?.message ?? '', /^email is not a field .* ExtractNewRecordState/);
   });
 
   it("hides the worker's secrets in errors", async () => {
@@ -121,7 +130,13 @@ describe('a setting that is not implemented', () => {
       [converter(SINK, 'ProtobufConverter'), 'value.converter.int.for.enums', 'true', true],
       [converter(SOURCE, 'AvroConverter'), 'value.converter.rule.executors', 'a', false],
       [converter(SINK, 'AvroConverter'), 'value.converter.rule.executors', 'a', true],
-      [converter(SOURCE, 'AvroConverter'), 'value.converter.ignore.default.for.nullables', 'true', true],
+      [converter(SOURCE, 'AvroConverter'), 'value.converter.ignore.default.for.nullables', 'false', false],
+      [
+        { ...converter(SOURCE, 'AvroConverter'), 'value.converter.replace.null.with.default': 'true' },
+        'value.converter.ignore.default.for.nullables',
+        'true',
+        true,
+      ],
       [converter(looksUp, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', false],
       [
         { ...SOURCE, 'key.converter': 'ByteArrayConverter' },
