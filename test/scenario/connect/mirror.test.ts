@@ -8,46 +8,11 @@ import { mirrorCheckpoint } from '../../../src/connect/connectors/mirror/mirror-
 import { mirrorSource } from '../../../src/connect/connectors/mirror/mirror-source.ts';
 import { PluginTable } from '../../../src/connect/plugins/plugin-table.ts';
 import type { Env } from '../../../src/env/env.ts';
-import { startWorker } from '../../support/connect/mirror-worker.ts';
-import type { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { A, B, mirror, read, secondCluster, startWorker } from '../../support/connect/mirror-worker.ts';
 import { withBroker } from '../../support/streams/one-broker.ts';
 
-const [A, B] = ['broker-1:9092', 'broker-2:9092'];
 const CLASSES = 'org.apache.kafka.connect.mirror';
 const IDENTITY = { 'replication.policy.class': `${CLASSES}.IdentityReplicationPolicy` };
-const mirror = (from: string, more = {}) => ({
-  'connector.class': 'MirrorSource',
-  'source.cluster.bootstrap.servers': from,
-  'source.cluster.alias': from === A ? 'a' : 'b',
-  'target.cluster.alias': from === A ? 'b' : 'a',
-  topics: '.*orders.*',
-  'refresh.topics.interval.seconds': '2',
-  'sync.topic.configs.interval.seconds': '2',
-  ...more,
-});
-
-async function secondCluster(cluster: ClusterSimulation, env: Env): Promise<Admin> {
-  await cluster.startBroker(2, { 'zookeeper.connect': 'zk:2181/b' });
-  return new Admin(env, { bootstrapServers: B });
-}
-
-async function read(env: Env, bootstrapServers: string, topic: string, partition = 0) {
-  const consumer = new Consumer(env, {
-    bootstrapServers,
-    isolationLevel: 'read_committed',
-    autoOffsetReset: 'earliest',
-    allowAutoCreateTopics: false,
-  });
-  consumer.assign([{ topic, partition }]);
-  const all = [];
-  for (let more = true; more; ) {
-    const records = await consumer.poll({ timeoutMs: 600 });
-    all.push(...records);
-    more = records.length > 0;
-  }
-  await consumer.close();
-  return all;
-}
 
 const content = (records: Awaited<ReturnType<typeof read>>) =>
   records.map(({ key, value, timestamp, headers }) => ({ key, value, timestamp, headers }));
@@ -413,51 +378,6 @@ describe('the positions of a mirror', () => {
       assert.deepEqual(await copied(env), ['a', 'd', 'd']);
     },
   );
-
-  for (const kind of [
-    'transactional',
-    'compacted',
-    'transactional, with an offset of version 0.12',
-    'repartition',
-  ])
-    withBroker(
-      `finds no gap after retention in a topic that is ${kind}`,
-      async ({ cluster, env, admin, producer }) => {
-        await secondCluster(cluster, env);
-        const topic = kind === 'repartition' ? 'orders-repartition' : 'orders';
-        const policy = kind === 'compacted' ? 'compact,delete' : 'delete';
-        const configs = { 'cleanup.policy': policy, 'retention.ms': '10000', 'segment.ms': '1000' };
-        await admin.createTopics([{ name: topic, configs }]);
-        const worker = await startWorker(env, B);
-        await worker.putConnector('m', mirror(A, { 'config.properties.exclude': '.*' }));
-        const writer = new Producer(env, { bootstrapServers: A, transactionalId: 'w' });
-        await writer.initTransactions();
-        const record = (value: string) => ({ topic, key: 'k', value });
-        if (kind === 'compacted') await producer.send(record('a'));
-        else await writer.transaction(() => writer.send(record('a')));
-        await cluster.sim.advance(3000);
-        if (kind === 'transactional') {
-          const aborted = writer.transaction(() => writer.send(record('x')).then(() => assert.fail('abort')));
-          await assert.rejects(aborted, /abort/);
-          await cluster.sim.advance(3000);
-        }
-        await worker.stop('m');
-        await cluster.sim.advance(1000);
-        const partition = { cluster: 'a', topic, partition: 0 };
-        if (kind.endsWith('0.12')) await worker.alterOffsets('m', [{ partition, offset: { offset: 0 } }]);
-        if (kind === 'repartition') await producer.sendMany([record('purged'), record('purged')]);
-        await cluster.sim.advance(35_000);
-        assert.deepEqual(await read(env, A, topic), []);
-        await producer.send(record('b'));
-        await worker.resume('m');
-        await cluster.sim.advance(5000);
-        assert.deepEqual(
-          (await read(env, B, `a.${topic}`)).map(({ value }) => String(value)),
-          ['a', 'b'],
-        );
-      },
-      { 'log.retention.check.interval.ms': '1000', 'log.initial.task.delay.ms': '0' },
-    );
 
   withBroker('shows an outage of the source for as long as it lasts', async ({ cluster, env }) => {
     const worker = await startWorker(env, A);

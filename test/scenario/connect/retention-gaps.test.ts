@@ -3,7 +3,9 @@ import { describe } from 'node:test';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { sinkConnector } from '../../../src/connect/core/connector.ts';
 import { alterOffsets } from '../../../src/connect/tasks/connector-offsets.ts';
+import { A, B, mirror, read, secondCluster, startWorker } from '../../support/connect/mirror-worker.ts';
 import { confirmStopped, type TaskBench, withTasks } from '../../support/connect/task-bench.ts';
+import { withBroker } from '../../support/streams/one-broker.ts';
 
 const SETTINGS = { 'connector.class': 'sink', topics: 'data' };
 
@@ -80,4 +82,82 @@ describe('a sink whose topic loses records to retention', () => {
     await run(() => written.length > 1);
     assert.deepEqual(written, ['a', 'b']);
   });
+});
+
+describe('a mirror whose source loses records to retention', () => {
+  for (const kind of [
+    'transactional',
+    'compacted',
+    'transactional, with an offset of version 0.12',
+    'repartition',
+  ])
+    withBroker(
+      `finds no gap after retention in a topic that is ${kind}`,
+      async ({ cluster, env, admin, producer }) => {
+        await secondCluster(cluster, env);
+        const topic = kind === 'repartition' ? 'orders-repartition' : 'orders';
+        const policy = kind === 'compacted' ? 'compact,delete' : 'delete';
+        const configs = { 'cleanup.policy': policy, 'retention.ms': '10000', 'segment.ms': '1000' };
+        await admin.createTopics([{ name: topic, configs }]);
+        const worker = await startWorker(env, B);
+        await worker.putConnector('m', mirror(A, { 'config.properties.exclude': '.*' }));
+        const writer = new Producer(env, { bootstrapServers: A, transactionalId: 'w' });
+        await writer.initTransactions();
+        const record = (value: string) => ({ topic, key: 'k', value });
+        if (kind === 'compacted') await producer.send(record('a'));
+        else await writer.transaction(() => writer.send(record('a')));
+        await cluster.sim.advance(3000);
+        if (kind === 'transactional') {
+          const aborted = writer.transaction(() => writer.send(record('x')).then(() => assert.fail('abort')));
+          await assert.rejects(aborted, /abort/);
+          await cluster.sim.advance(3000);
+        }
+        await worker.stop('m');
+        await cluster.sim.advance(1000);
+        const partition = { cluster: 'a', topic, partition: 0 };
+        if (kind.endsWith('0.12')) await worker.alterOffsets('m', [{ partition, offset: { offset: 0 } }]);
+        if (kind === 'repartition') await producer.sendMany([record('purged'), record('purged')]);
+        await cluster.sim.advance(35_000);
+        assert.deepEqual(await read(env, A, topic), []);
+        await producer.send(record('b'));
+        await worker.resume('m');
+        await cluster.sim.advance(5000);
+        assert.deepEqual(
+          (await read(env, B, `a.${topic}`)).map(({ value }) => String(value)),
+          ['a', 'b'],
+        );
+      },
+      { 'log.retention.check.interval.ms': '1000', 'log.initial.task.delay.ms': '0' },
+    );
+
+  withBroker(
+    'waits only with that partition, until the user sets its offset',
+    async ({ cluster, env, admin, producer }) => {
+      await secondCluster(cluster, env);
+      await admin.createTopics([{ name: 'orders', partitions: 2 }]);
+      const send = (partition: number, ...values: string[]) =>
+        producer.sendMany(values.map((value) => ({ topic: 'orders', partition, value })));
+      const copied = async (partition: number) =>
+        (await read(env, B, 'a.orders', partition)).map(({ value }) => value).join();
+      const worker = await startWorker(env, B);
+      const whileStopped = async (change: () => Promise<unknown>) => {
+        await worker.stop('m');
+        await cluster.sim.advance(1000);
+        await change();
+        await worker.resume('m');
+        await cluster.sim.advance(4000);
+      };
+      await send(0, 'a');
+      await worker.putConnector('m', mirror(A));
+      await cluster.sim.advance(3000);
+      await whileStopped(async () => {
+        await Promise.all([send(0, 'b', 'c'), send(1, 'x')]);
+        await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
+      });
+      assert.deepEqual([await copied(0), await copied(1)], ['a', 'x']);
+      const partition = { cluster: 'a', topic: 'orders', partition: 0 };
+      await whileStopped(() => worker.alterOffsets('m', [{ partition, offset: { offset: 1 } }]));
+      assert.equal(await copied(0), 'a,c');
+    },
+  );
 });
