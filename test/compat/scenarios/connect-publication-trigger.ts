@@ -191,7 +191,7 @@ async function followsOtherConnectors(postgres: Postgres): Promise<void> {
       'publication.event.trigger': setting,
     });
   await select('first', 'a', 'true');
-  // Stands for the function of version 0.5.0, which reads no filters.
+  // Stands for an installed function that reads no filters.
   await postgres.query(`CREATE OR REPLACE FUNCTION streamkeeper_triggers.first() RETURNS event_trigger
     LANGUAGE plpgsql AS 'BEGIN END'`);
   await select('second', 'bc');

@@ -88,7 +88,7 @@ describe('a mirror whose source loses records to retention', () => {
   for (const kind of [
     'transactional',
     'compacted',
-    'transactional, with an offset of version 0.12',
+    'transactional, with an offset before its marker',
     'repartition',
   ])
     withBroker(
@@ -115,7 +115,7 @@ describe('a mirror whose source loses records to retention', () => {
         await worker.stop('m');
         await cluster.sim.advance(1000);
         const partition = { cluster: 'a', topic, partition: 0 };
-        if (kind.endsWith('0.12')) await worker.alterOffsets('m', [{ partition, offset: { offset: 0 } }]);
+        if (kind.endsWith('marker')) await worker.alterOffsets('m', [{ partition, offset: { offset: 0 } }]);
         if (kind === 'repartition') await producer.sendMany([record('purged'), record('purged')]);
         await cluster.sim.advance(35_000);
         assert.deepEqual(await read(env, A, topic), []);

@@ -112,7 +112,7 @@ test('the event trigger gets only the patterns that PostgreSQL reads as Java doe
     assert.deepEqual(filterOf(pattern), ['', ''], pattern);
 });
 
-test("the trigger of version 0.5.0 keeps all tables published, and today's only the selected ones", () => {
+test('a trigger that reads no filters keeps all tables published, and one that does only the selected ones', () => {
   const additions = { created: 'all_tables', tables: {}, readers: [] } as const;
   const state = stateOf({ orders: true, excluded: true }, { additions });
   const wantedWith = (readsFilters: boolean) => {

@@ -83,7 +83,7 @@ function parseHeaders(text: string | null, separator: string): [string, string][
   });
 }
 
-/** Leaves out invalid entries, which only a connector stored by version 0.1.0 can have. */
+/** Leaves out invalid entries, which a stored connector can have, because it is not validated again. */
 export function headersOf(config: Config, ...keys: HeaderKey[]): [string, string][] {
   return keys
     .flatMap((key) => parseHeaders(...headerSettings(config)[key]))

@@ -27,8 +27,6 @@ function problemOf(error: unknown): ConfigProblem {
 export const postgresSink = sinkConnector({
   name: 'PostgresSink',
   config: KEYS,
-  // A null in a record is a NULL in its row, even if the source's column has a default.
-  defaults: { 'value.converter.replace.null.with.default': 'false' },
   async validate(config, context) {
     let database: Database | undefined;
     try {

@@ -62,7 +62,7 @@ export interface Publication {
 interface Trigger {
   readonly source: string;
   readonly isEnabled: boolean;
-  /** False for the trigger of version 0.5.0, which adds every table. */
+  /** False if the installed function ignores the filters in the publication's comment, and adds every table. */
   readonly readsFilters: boolean;
   /** Whether a superuser owns its function. */
   readonly isTrusted: boolean;

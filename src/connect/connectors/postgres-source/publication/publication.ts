@@ -230,7 +230,7 @@ export class PublicationUpdate {
       return false;
     const slots = [slotName, ...(await select<{ name: string }>(client, SLOTS)).map(({ name }) => name)];
     const stored = main.additions.filters;
-    // The trigger of version 0.5.0 counts, because another connector may replace it while this one is stopped.
+    // A trigger that reads no filters counts too, because another connector may replace it while this one is stopped.
     const usesTrigger = setting ?? trigger !== undefined;
     // Only a starting task removes the filters of deleted connectors, because a new one stores them before it has a slot.
     const kept = Object.entries({ ...stored, [slotName]: triggerFilter(config) }).filter(([slot]) =>
@@ -269,7 +269,7 @@ export class PublicationUpdate {
         );
       } else if (trigger?.readsFilters === false) {
         context.log.warn(
-          `${subject} of version 0.5.0 stays. publication.event.trigger=true limits it to the selected tables, and false removes it`,
+          `${subject} adds every table, and stays. publication.event.trigger=true limits it to the selected tables, and false removes it`,
         );
       }
     } catch (error) {

@@ -7,7 +7,7 @@ export interface LastChange {
   /** Its number among the changes with this LSN, from 1. The rows of a COPY share LSNs. */
   readonly ordinal: number;
   readonly timeUs: number;
-  /** Where its transaction's commit record starts. The offsets of Debezium, and older ones, lack it. */
+  /** Where its transaction's commit record starts. Debezium's offsets lack it, and ours may. */
   readonly txCommitLsn?: bigint | undefined;
 }
 
@@ -18,7 +18,7 @@ export interface ServerIdentity {
 }
 
 export interface Position {
-  /** The offsets of Debezium, and older ones, lack it. */
+  /** Debezium's offsets lack it, and ours may. */
   readonly server?: ServerIdentity | undefined;
   /** All transactions that committed before this LSN are captured. Streaming resumes here. */
   readonly commitLsn: bigint;

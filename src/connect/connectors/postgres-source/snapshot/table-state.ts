@@ -147,7 +147,7 @@ function decodePhase(offset: OffsetMap): Phase {
 
 export function decodeState(offset: OffsetMap): TableState {
   const { oid, membership, request, rows, gap, fingerprint, generation, shape } = offset;
-  // Version 0.4.0 stored needs_statistics.
+  // A stored offset can have needs_statistics in place of counts, which means that all of them were zero.
   const counts = offset['needs_statistics'] === true ? NO_CHANGES : offset['counts'];
   return {
     phase: decodePhase(offset),
