@@ -163,6 +163,22 @@ test('stops at the last line of a rotated file if it has no line break, until it
   assert.deepEqual(await bed.read(source), ['b', 'c']);
 });
 
+test('reads the rest of a file that is rotated just before it is compared', async (bed) => {
+  const { disk } = bed.env;
+  bed.append('/in/app.log', 'a\n');
+  const source = await bed.source({ file: '/in/app.log' });
+  assert.deepEqual(await bed.read(source), ['a']);
+  bed.append('/in/app.log', 'b\n');
+  const open = disk.openAsync?.bind(disk) ?? assert.fail();
+  disk.openAsync = (...args) => {
+    disk.openAsync = open;
+    disk.rename('/in/app.log', '/in/app.log.1');
+    bed.append('/in/app.log', 'c\n');
+    return open(...args);
+  };
+  assert.deepEqual(await bed.read(source), ['b', 'c']);
+});
+
 test('waits for a missing file, and with mode=follow reads a replaced one from the start', async (bed) => {
   const source = await bed.source({ file: '/in/a', mode: 'follow' });
   await source.poll();
