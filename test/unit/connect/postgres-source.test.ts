@@ -107,7 +107,9 @@ for (const { settings: own, events } of recording.runs) {
       }),
     );
     const context = { log: { warn() {} } } as unknown as ConverterContext;
-    const json = await JsonConverter.create(parseConfig(JsonConverter.config, {}), context);
+    // Debezium's events were recorded with the default of Apache's converter.
+    const recorded = { 'replace.null.with.default': 'true' };
+    const json = await JsonConverter.create(parseConfig(JsonConverter.config, recorded), context);
     const ours: EventsByTopic = {};
     for (const { topic, ...record } of [...read, ...(await streamed({ commitLsn: 0n }, settings))]) {
       const key = await json.fromConnect(topic, record.keySchema, record.key);
