@@ -8,7 +8,7 @@ import { Budget } from '../../formats/common/format.ts';
 import { wrappedField } from '../../formats/protobuf/logical-types.ts';
 import { messageNamed } from '../../formats/protobuf/message-indexes.ts';
 import { type Messages, parseProto } from '../../formats/protobuf/proto-file.ts';
-import { DataError } from '../core/errors.ts';
+import { DataError, SettingError } from '../core/errors.ts';
 import { DECIMAL, type Schema, type SchemaType } from '../core/record.ts';
 import { describedBy, withJsonDefault } from './json-envelope.ts';
 import { parseKeepingDigits, parseSchemaless } from './json-text.ts';
@@ -265,7 +265,7 @@ function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean
     if (!isNull(value)) return write(value);
     if (!schema.optional) throw new DataError(`Field ${field.name} is required, but is null`);
     if (!keepsNull)
-      throw new DataError(
+      throw new SettingError(
         `Field ${field.name} has no presence in the registered schema, so null would become its zero value: make it optional there, or set auto.register.schemas=true`,
       );
     return null;

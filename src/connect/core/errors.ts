@@ -8,3 +8,6 @@ export class RetriableError extends Error {
 export class DataError extends Error {
   override name = 'DataError';
 }
+
+/** A valid record that the connector's settings do not cover. `errors.tolerance=all` does not skip it, because many would follow. */
+export class SettingError extends DataError {}

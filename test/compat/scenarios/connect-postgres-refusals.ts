@@ -87,10 +87,11 @@ async function refusesLeaksAndPartialKeys(capture: Capture): Promise<void> {
       /not in its partition/,
     ],
     [{ 'message.key.columns': `${schema}.users:id,nmae` }, /different rows could get the same key/],
+    [{ 'message.key.columns': `${schema}.logins:id` }, /lacks the column id.*REPLICA IDENTITY FULL/],
   ];
   for (const [settings, pattern] of cases)
     await assert.rejects(capture.open(settings), { name: 'ConfigError', message: pattern });
-  await capture.sql("INSERT INTO logins VALUES ('secret', 1)");
+  await capture.sql("ALTER TABLE logins REPLICA IDENTITY FULL; INSERT INTO logins VALUES ('secret', 1)");
   await capture.open({
     'column.mask.with.3.chars': '.*\\.(?:email|ssn)',
     'message.key.columns': `${schema}.logins:id`,
@@ -137,6 +138,20 @@ async function publishesOrRefusesGeneratedColumn(capture: Capture): Promise<void
   await capture.open({ 'column.exclude.list': '.*twice' });
   await capture.catchUp('items');
   assert.match(`${capture.progress.report().warnings}`, /generated column \w+\.items\.thrice/);
+}
+
+async function refusesColumnGeneratedFromHiddenOne(capture: Capture): Promise<void> {
+  await capture.sql(`${USERS}; ALTER TABLE users ADD plain text GENERATED ALWAYS AS (lower(ssn)) STORED,
+    ADD loud text GENERATED ALWAYS AS (upper(name)) STORED`);
+  // Without a stream, every version of PostgreSQL has the generated values.
+  const hiding = (names: string) => ({
+    'snapshot.mode': 'initial_only',
+    'column.exclude.list': `.*\\.(?:${names})`,
+  });
+  await assert.rejects(capture.open(hiding('ssn')), /users\.plain is generated from it/);
+  await capture.open({ ...hiding('ssn|plain|name'), 'column.truncate.to.1000000.chars': '.*\\.loud' });
+  await capture.pollUntil('the row', () => capture.events.length > 0);
+  assert.deepEqual(capture.events[0]?.after, { id: 1, loud: 'ADA' });
 }
 
 async function stopsAtTableThatItCannotPublish(capture: Capture): Promise<void> {
@@ -224,6 +239,7 @@ export const connectPostgresRefusalsScenario: Scenario = {
       refusesLeaksAndPartialKeys,
       refusesListedTableWithoutKey,
       publishesOrRefusesGeneratedColumn,
+      refusesColumnGeneratedFromHiddenOne,
       stopsAtReplacedTable,
       sendsRowsWithoutKeyOnce,
       marksUpdatesBeforeTheirRows,

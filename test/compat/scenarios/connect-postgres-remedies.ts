@@ -79,8 +79,9 @@ async function passesDeleteWithoutKey(capture: Capture): Promise<void> {
     WRITES,
   );
   const settings = { 'message.key.columns': `${capture.schema}.items:id`, 'snapshot.repeat': 'false' };
-  await assert.rejects(resume(capture, settings), /has no key.*copies keep those rows/);
+  await assert.rejects(resume(capture, settings), /lacks the column id.*REPLICA IDENTITY FULL/);
   await capture.sql('ALTER TABLE items REPLICA IDENTITY FULL');
+  await assert.rejects(resume(capture, settings), /has no key.*copies keep those rows/);
   // A new snapshot is no remedy, because the slot still has the delete.
   capture.resetOffsets();
   await assert.rejects(resume(capture, settings), /has no key/);

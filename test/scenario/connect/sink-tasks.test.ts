@@ -6,6 +6,7 @@ import { RetriableError } from '../../../src/connect/core/errors.ts';
 import { converter, transform } from '../../../src/connect/core/plugin.ts';
 import type { SinkRecord } from '../../../src/connect/core/record.ts';
 import { alterOffsets, readOffsets, resetOffsets } from '../../../src/connect/tasks/connector-offsets.ts';
+import { MaskField } from '../../../src/connect/transforms/cast.ts';
 import { confirmStopped, numbers, type TaskBench, withTasks } from '../../support/connect/task-bench.ts';
 
 const SETTINGS = {
@@ -231,6 +232,25 @@ describe('a sink task', () => {
     bench.start(bench.host([...store().plugins, nothing]), settings);
     await bench.until(() => /^FAILED.*must return a record, or null/.test(bench.status));
   });
+
+  for (const [fields, value] of [
+    ['ssn', '{"op":"c","after":{"ssn":"1"}}'],
+    ['cards.ssn', '{"cards":[{"ssn":"1"}]}'],
+  ] as const)
+    withTasks(`does not skip the records in which a mask would miss ${fields}`, async (bench) => {
+      const { durable, plugins } = store();
+      await send(bench, [value]);
+      bench.start(bench.host([...plugins, MaskField.Value]), {
+        ...JSON_VALUES,
+        'errors.tolerance': 'all',
+        transforms: 'mask',
+        'transforms.mask.type': 'MaskField$Value',
+        'transforms.mask.fields': fields,
+      });
+      await bench.until(() => /^FAILED.*ssn is (?:a )?nested/.test(bench.status));
+      assert.deepEqual(durable, []);
+      assert.equal(await committed(bench), 0);
+    });
 
   withTasks("writes bad records to the dead letter topic, with Connect's headers", async (bench) => {
     const { durable, plugins } = store(

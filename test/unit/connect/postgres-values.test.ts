@@ -35,7 +35,8 @@ const ORIGIN = {
 
 function configOf(settings = {}, warnings: string[] = []) {
   const columnRules = new ColumnRules(settings, { warn: (message) => void warnings.push(message) });
-  return { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings }), columnRules };
+  const isUnset = (key: string) => !(key in settings);
+  return { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings }), columnRules, isUnset };
 }
 
 function described(
@@ -94,6 +95,14 @@ for (const settings of [
     assert.deepEqual([warnings.length, stopped.size], [1, 0]);
   });
 }
+
+it('a valid value that needs a setting is not skipped, and is sent once it is set', async () => {
+  const tolerant = { 'errors.tolerance': 'all' };
+  await assert.rejects(streamed(tolerant, 'interval', 'P1M').events, /s.bad.v: the interval has months/);
+  await assert.rejects(streamed(tolerant, 'varbit', '01').events, /leading zeros/);
+  const { events } = streamed({ ...tolerant, 'interval.handling.mode': 'string' }, 'interval', 'P1M');
+  assert.equal((await events).length, 2);
+});
 
 it('an unsupported type stops only its table if skipping is allowed', async () => {
   const { events, progress, stopped } = streamed({ 'errors.tolerance': 'all' }, 'pg_lsn', '1/2');
@@ -182,6 +191,14 @@ it('a hidden column is recognized under another name, but its neighbors are not'
   assert.deepEqual(check('t', { id: 1, tax: 2 }, [/other/]), []);
   assert.deepEqual(check('t', { id: undefined, ssn: undefined, note: undefined }), [[7, 2, 's.t.ssn']]);
   assert.deepEqual(check('t', { id: 1, note: 3, later: undefined }), [[7, 2, 's.t.ssn']]);
+});
+
+it('a column that is generated from a hidden one must be hidden too', () => {
+  const columns = [{ name: 'ssn' }, { name: 'search', computedFrom: ['ssn'] }];
+  const check = (pattern: RegExp) =>
+    new HiddenColumns([pattern], 'db').check({ schema: 's', name: 't', columns }, () => true);
+  assert.throws(() => check(/^s\.t\.ssn$/), /s.t.search is generated from it/);
+  for (const pattern of [/ssn|search/, /search/]) assert.doesNotThrow(() => check(pattern));
 });
 
 it('hash masks have the length of the column, and version 1 hashes the serialized Java string', () => {

@@ -11,6 +11,7 @@ import { causeOf, sqlState } from '../postgres/connection.ts';
 import { type PublicationState, readState } from './publication/publication-state.ts';
 import { triggerWarnings } from './publication/publication-trigger.ts';
 import {
+  customKeyProblem,
   expectedTables,
   generatedColumnProblems,
   keylessProblem,
@@ -34,19 +35,25 @@ const KEYS_BY_STATE = new Map([
 const MAX_TABLE_PROBLEMS = 10;
 const SLOT = 'SELECT FROM pg_replication_slots WHERE slot_name = $1';
 
-/** The errors at which the task would stop with a table's first row. */
+/** The errors at which the task would stop with a table's first row or delete. */
 async function columnProblems(
   sql: PostgresClient,
   state: PublicationState,
   config: CaptureConfig,
 ): Promise<string[]> {
   await readFilteredColumns(sql, config);
-  const expected = new Set(expectedTables(state, config).map(({ table }) => table.oid));
+  const expected = new Map(expectedTables(state, config).map(({ table }) => [table.oid, table]));
   const catalog = new Catalog(sql);
   const messages: string[] = [];
-  for (const table of catalogTables(state, config).filter(({ oid }) => expected.has(oid))) {
+  for (const table of catalogTables(state, config)) {
+    const relation = expected.get(table.oid);
+    if (relation === undefined) continue;
     try {
-      new TableEvents(await catalog.describeTable(table), config);
+      const description = await catalog.describeTable(table);
+      new TableEvents(description, config);
+      const names = description.columns.map(({ name }) => name);
+      const problem = customKeyProblem(relation, names, config);
+      if (problem !== undefined) throw new DataError(problem);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       if (messages.push(error.message) === MAX_TABLE_PROBLEMS) break;

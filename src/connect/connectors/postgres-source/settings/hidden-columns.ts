@@ -12,7 +12,11 @@ export interface NumberedTable {
   /** The numbers of the columns that the table has now. */
   readonly numbers?: readonly number[];
   /** In the table's order. A column that has been renamed or dropped since the change has no number. */
-  readonly columns: readonly { readonly name: string; readonly number?: number | undefined }[];
+  readonly columns: readonly {
+    readonly name: string;
+    readonly number?: number | undefined;
+    readonly computedFrom?: readonly string[] | null;
+  }[];
 }
 
 const REMEDY = 'to column.exclude.list or to the mask';
@@ -63,6 +67,11 @@ export class HiddenColumns {
       if (former !== undefined)
         throw new DataError(
           `The column ${former} is excluded or masked, and ${name} ${column.number === undefined ? 'may be' : 'is'} the same column under another name. Add ${name} ${REMEDY}. To publish it, remove the pattern for ${former}.`,
+        );
+      const input = column.computedFrom?.find((each) => this.hides(nameOf({ name: each })));
+      if (input !== undefined)
+        throw new DataError(
+          `The column ${nameOf({ name: input })} is excluded or masked, and ${name} is generated from it. Add ${name} ${REMEDY}. To publish it, add it to column.truncate.to.1000000.chars.`,
         );
       const parent = ancestors.find((each) => this.hides(`${each}.${column.name}`));
       if (parent !== undefined)

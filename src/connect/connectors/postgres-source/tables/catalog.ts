@@ -95,6 +95,8 @@ interface Attribute {
   readonly isOptional: boolean;
   readonly default: string | null;
   readonly generated: string;
+  /** Null unless the column is generated. */
+  readonly computedFrom: readonly string[] | null;
   readonly isNondeterministic: boolean;
   /** The position in the key. */
   readonly keyIndex: number | null;
@@ -106,6 +108,8 @@ interface Attribute {
 const ATTRIBUTES = `
   SELECT attname AS name, attnum AS number, atttypid AS "typeOid", atttypmod AS "typeMod", NOT attnotnull AS "isOptional",
          CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END AS default, attgenerated AS generated,
+         (SELECT array_agg(s.attname::text) FROM pg_attribute s WHERE pg_attribute.attgenerated <> '' AND s.attrelid = adrelid
+          AND strpos(adbin::text, ':varattno ' || s.attnum || ' ') > 0) AS "computedFrom",
          attcollation IN (SELECT oid FROM pg_collation WHERE oid = attcollation AND NOT collisdeterministic) AS "isNondeterministic",
          (SELECT array_position((indkey::int2[])[0:indnkeyatts - 1], attnum) FROM pg_index
           WHERE indrelid = attrelid AND (indisprimary OR indisreplident)
@@ -249,7 +253,12 @@ export class Catalog {
 
   private async column(
     { name, typeOid, typeMod }: Pick<Attribute, 'name' | 'typeOid' | 'typeMod'>,
-    { isOptional, default: expression, isNondeterministic }: Omit<ColumnDescription, 'name' | 'type'>,
+    {
+      isOptional,
+      default: expression,
+      isNondeterministic,
+      computedFrom,
+    }: Omit<ColumnDescription, 'name' | 'type'>,
     number: number | undefined,
   ): Promise<ColumnDescription> {
     const type = await this.type(typeOid >>> 0, typeMod);
@@ -260,6 +269,7 @@ export class Catalog {
       isOptional,
       default: expression,
       ...(isNondeterministic && { isNondeterministic }),
+      ...(computedFrom && { computedFrom }),
     };
   }
 

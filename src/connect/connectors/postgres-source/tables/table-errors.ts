@@ -1,7 +1,7 @@
 import { errorMessage } from '../../../../base/error-message.ts';
 import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { SourceContext } from '../../../core/connector.ts';
-import { DataError } from '../../../core/errors.ts';
+import { DataError, SettingError } from '../../../core/errors.ts';
 import type { TaskProgress } from '../../../core/progress.ts';
 import type { SourceRecord } from '../../../core/record.ts';
 import { SOURCE_HEADER } from '../../postgres/delete-headers.ts';
@@ -34,7 +34,8 @@ export class TableErrors {
 
   /** Counts a row or change as skipped, or throws. */
   skip(table: TableName, error: unknown): void {
-    if (!this.isTolerant || !(error instanceof DataError)) this.stop(table, error);
+    if (!this.isTolerant || !(error instanceof DataError) || error instanceof SettingError)
+      this.stop(table, error);
     this.progress.of(qualified(table)).skipped(1, error);
   }
 
@@ -42,6 +43,7 @@ export class TableErrors {
   stop(table: TableName, error: unknown): void {
     if (!(error instanceof DataError)) throw error;
     this.progress.of(qualified(table)).failed(error);
+    if (error instanceof SettingError) throw error;
     if (this.isTolerant) return;
     if (this.isReplica) throw error;
     throw new DataError(

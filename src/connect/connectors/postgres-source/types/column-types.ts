@@ -1,4 +1,5 @@
 import { twosComplement } from '../../../../formats/common/decimals.ts';
+import { SettingError } from '../../../core/errors.ts';
 import { DATE, DECIMAL, type Schema, type SchemaType, TIME, TIMESTAMP } from '../../../core/record.ts';
 import type { CaptureConfig } from '../settings/config.ts';
 import type { ColumnType, TypeMapping } from '../settings/type-mapping.ts';
@@ -45,7 +46,7 @@ function refusing(
 ): TypeMapping {
   if (!config.isUnset?.(key)) return mapping;
   const parse: Parse = (text) => {
-    if (changed.test(text)) throw new Error(message);
+    if (changed.test(text)) throw new SettingError(message);
     return mapping.parse(text);
   };
   return { ...mapping, parse };
