@@ -34,7 +34,7 @@ interface Group {
   readonly hasMembers: boolean;
 }
 
-type Position = TopicPartition & { readonly offset: number | null };
+type Position = TopicPartition & { readonly offset: number | null; readonly metadata?: string };
 
 /** `group reset`: resets the offsets of an empty group, and prints the previous ones. */
 export async function resetGroup(context: Context): Promise<number> {
@@ -90,7 +90,12 @@ export async function resetGroup(context: Context): Promise<number> {
       )
     : admin.alterConsumerGroupOffsets(
         groupId,
-        rows.map(({ topic, partition, offset }) => ({ topic, partition, offset })),
+        rows.map(({ topic, partition, offset, previousOffset }) => {
+          // A streams application keeps its time in the metadata, which a skip over deleted records must not reset.
+          const skipsGap = target === 'earliest' && offset > (previousOffset ?? Infinity);
+          const metadata = skipsGap ? previous.get(partitionKey({ topic, partition }))?.metadata : undefined;
+          return { topic, partition, offset, ...(metadata && { metadata }) };
+        }),
         { signal },
       );
   const outcomes = await altered.settled();
@@ -190,9 +195,10 @@ async function positionsOf(
   return new Map(
     [...(found.get(groupId)?.values() ?? [])].map((one) => {
       const offset = ('offset' in one ? one.offset : one.startOffset) ?? -1;
+      const metadata = ('metadata' in one && one.metadata) || '';
       return [
         partitionKey(one),
-        { topic: one.topic, partition: one.partition, offset: offset < 0 ? null : offset },
+        { topic: one.topic, partition: one.partition, offset: offset < 0 ? null : offset, metadata },
       ];
     }),
   );
