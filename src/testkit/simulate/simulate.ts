@@ -84,9 +84,12 @@ async function verify(runOf: RunOf, seed: number, first: Outcome): Promise<Simul
   for (const { breakage, story } of [again, first]) {
     if (breakage?.rule === STAYS_INSIDE) return new SimulationFailure(seed, breakage, story);
   }
-  const isSame = again.digest === first.digest && again.breakage?.rule === first.breakage?.rule;
-  if (isSame)
-    return again.breakage && new SimulationFailure(seed, again.breakage, again.story, again.recentEvents);
+  const isSame = ({ digest, breakage }: Outcome): boolean =>
+    digest === first.digest && breakage?.rule === first.breakage?.rule;
+  // A stack trace in a dead letter changes the size of a request, and so the run.
+  const same = isSame(again) ? again : await runOf({ seed, scrutiny: 'plain' });
+  if (isSame(same))
+    return same.breakage && new SimulationFailure(seed, same.breakage, same.story, same.recentEvents);
   const { breakage, story } = first.breakage === undefined ? again : first;
   const besides = breakage === undefined ? '' : `. One of them broke '${breakage.rule}': ${breakage.detail}`;
   return new SimulationFailure(seed, { ...NOT_REPEATED, detail: NOT_REPEATED.detail + besides }, story);

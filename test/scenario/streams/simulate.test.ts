@@ -29,6 +29,29 @@ const run = (exactlyOnce: boolean, seeds: number) =>
   });
 
 describe('simulate with a streams application', () => {
+  it('repeats a run with dead letters', async () => {
+    const failing = topology((from) =>
+      from.stream(topic('orders', STRINGS)).forEach(() => {
+        throw new Error('invalid');
+      }),
+    );
+    const { idleRules } = await simulate({
+      seeds: 1,
+      quiet: true,
+      duration: '1 s',
+      faults: [],
+      topics: { orders: 1, failed: 1 },
+      program(world) {
+        world.spawn('app', (self) =>
+          self.streams(failing, { applicationId: 'app', deadLetterTopic: 'failed' }).run(),
+        );
+        return { orders: world.feed('orders', 5), failed: world.watch('failed') };
+      },
+      rules: ({ orders, failed }) => ({ all: nothingLost(orders, failed) }),
+    });
+    assert.deepEqual(idleRules, []);
+  });
+
   it('finds the duplicates of at-least-once processing, and none with exactlyOnce', async () => {
     const failure = await run(false, 10).catch((error: unknown) => error);
     assert.ok(failure instanceof SimulationFailure, String(failure));
