@@ -34,6 +34,11 @@ function isFetchWithoutWait({ apiKey, request, response }: Exchange, tookMs: num
 export class RequestRate {
   private readonly times = new Map<string, number[]>();
 
+  /** A restarted process looks its topics up again, which is not a retry. */
+  restarted(name: string): void {
+    for (const key of this.times.keys()) if (key.startsWith(`${name} `)) this.times.delete(key);
+  }
+
   /** Returns what is wrong, or undefined. */
   see(exchange: Exchange, receivedMs: number, nowMs: number): string | undefined {
     const { process, broker, apiKey, response } = exchange;

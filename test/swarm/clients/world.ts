@@ -76,7 +76,7 @@ export class World {
   isCalm = false;
   private readonly shape: ClusterShape;
   private readonly tap: ZooKeeperTap;
-  private readonly rate = new RequestRate();
+  readonly rate = new RequestRate();
   private readonly topicNames = new Map<string, string>();
   private failure: unknown;
 

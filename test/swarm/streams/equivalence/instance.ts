@@ -20,6 +20,7 @@ export class Instance {
 
   start(): void {
     const { host, world } = this;
+    world.rate.restarted(host.name);
     const streams = this.create(host.isUp ? host.env : host.restart());
     this.streams = streams;
     streams.run().catch((error: unknown) => {
