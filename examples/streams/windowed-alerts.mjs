@@ -11,7 +11,7 @@ export const topics = {
 export default topology((from) => {
   from
     .stream(topics.logins)
-    .filter(({ value }) => value === 'failed')
+    .filter(({ key, value }) => key !== null && value === 'failed')
     .groupByKey()
     .windowedBy(tumbling({ sizeMs: 60_000, graceMs: 5_000 }))
     .emitOnClose()

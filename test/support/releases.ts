@@ -65,6 +65,7 @@ export async function committedRecords(
   { bootstrapServers, sasl }: Pick<ConsumerOptions, 'bootstrapServers' | 'sasl'>,
   topic: string,
   partition = 0,
+  endOffset?: number,
 ): Promise<string[]> {
   await using consumer = createConsumer({
     bootstrapServers,
@@ -77,7 +78,7 @@ export async function committedRecords(
   consumer.assign([place]);
   const [end] = await consumer.endOffsets([place]);
   const lines: string[] = [];
-  while ((await consumer.position(place)) < (end?.offset ?? 0))
+  while ((await consumer.position(place)) < (endOffset ?? end?.offset ?? 0))
     for (const { key, value } of await consumer.poll({ timeoutMs: 20 }))
       lines.push(key === null ? `${value}` : `${key} ${value}`);
   return lines;

@@ -9,7 +9,7 @@ import { movers, moversLosingPower } from './kafka/movers/movers-run.ts';
 import { security } from './kafka/security/security-run.ts';
 import { singleBroker, singleBrokerLosingPower } from './kafka/single-broker.ts';
 import { recipes } from './recipes/recipes-run.ts';
-import { streamsEquivalence } from './streams/equivalence/equivalence-run.ts';
+import { streamsDefaults, streamsEquivalence } from './streams/equivalence/equivalence-run.ts';
 import { streams } from './streams/streams-run.ts';
 import type { SimulatedSystem } from './system.ts';
 import { changingZooKeeper, standaloneZooKeeper, zooKeeperEnsemble } from './zookeeper/zookeeper-run.ts';
@@ -26,6 +26,7 @@ export const systems: readonly SimulatedSystem[] = [
   transforms(),
   streams(),
   streamsEquivalence(),
+  streamsDefaults(),
   ...clientPrograms.map(clientSystem),
   singleBroker(),
   singleBrokerLosingPower(),

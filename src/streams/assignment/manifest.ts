@@ -4,7 +4,7 @@ import { StreamsError } from '../core/errors.ts';
 import { type TopologyModel, topicName } from '../core/model.ts';
 import { changelogTopic } from '../core/store.ts';
 
-/** How the records of an internal topic are written. Manifests of version 0.4.0 lack these fields. */
+/** How the records of an internal topic are written. An entry may lack any of these fields. */
 export interface Encoding {
   keyFormat?: string | undefined;
   valueFormat?: string | undefined;
@@ -13,7 +13,7 @@ export interface Encoding {
   /** The topic whose key bytes decide the partitions, and the id of the schema in those bytes. */
   partitionedBy?: string | undefined;
   partitionSchema?: number | undefined;
-  /** True for a repartition topic that keeps an earlier release's partitions instead. */
+  /** True for a repartition topic that keeps its keys in the partitions of their own bytes instead. */
   exempt?: boolean | undefined;
   /** The subjects that a reset deletes. */
   subjects?: readonly string[] | undefined;

@@ -47,6 +47,8 @@ export interface ProcessorNode {
   readonly forwardsStream?: boolean | undefined;
   /** What stream time releases or expires here: the final results of windows, or any other records. */
   readonly releases?: 'windows' | 'records' | undefined;
+  /** `upsert`: each record is the new row of its key. `custom`: a user's processor, which chooses its stores' keys. */
+  readonly role?: 'upsert' | 'custom' | undefined;
   /** Called once per active task, after its stores are restored. */
   create(context: ProcessorContext): Processor;
 }
@@ -89,7 +91,7 @@ export interface KeyGroup {
   readonly reference: KeyedTopic;
   readonly topics: readonly KeyedTopic[];
   readonly stores: readonly GroupStore[];
-  /** Filled at the start: the repartition topics, by their names in Kafka, that keep an earlier release's partitions. */
+  /** Filled at the start: the repartition topics, by their names in Kafka, whose keys stay in the partitions of their own bytes. */
   readonly exempt: Set<string>;
 }
 

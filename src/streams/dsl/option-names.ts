@@ -14,7 +14,7 @@ const NAMES = {
   toTable: STATE,
   'an aggregation': [...STATE, 'retentionMs', 'merger'],
   'a grouping': SERDES,
-  'a repartitioning': [...SERDES, 'partitions', 'partitioner', 'keepNullKeys'],
+  'a repartitioning': [...SERDES, 'partitions', 'partitioner'],
   'a processor': ['name', 'stores'],
   to: ['name', 'partitioner'],
   route: [...SERDES, 'partitioner'],

@@ -184,6 +184,7 @@ export function addUserProcessor(
     name,
     parents: [stream.name],
     stores,
+    role: 'custom',
     skippable: stores.length === 0,
     forwardsStream: true,
     releases: stores.some(({ kind }) => kind !== 'key-value') ? 'records' : undefined,

@@ -101,7 +101,6 @@ export class GlobalTable implements PendingWrites {
         partitionCount: () => 1,
       },
       wallClock: () => this.env.clock.nowMs(),
-      log: this.env.log,
       warn: (text, fields) => warnings.warn(text, fields),
       debug: (text, fields) => this.env.log.debug(text, fields),
       openBytes: ({ name }) => storage.bytes(name),

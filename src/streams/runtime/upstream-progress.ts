@@ -130,6 +130,21 @@ export class UpstreamProgress {
     return new Map(tasks.map((task) => [task.id, progressOf(task)]));
   }
 
+  /** By partition key, the offset before which all records are processed. A partition is missing if that is unknown. */
+  async positionsOf(
+    partitions: readonly TopicPartition[],
+    live: readonly TaskOffset[],
+  ): Promise<Map<string, number>> {
+    const { admin, applicationId } = this;
+    const positions = new Map(live.map((one) => [partitionKey(one), one.offset]));
+    const unknown = (): TopicPartition[] => partitions.filter((one) => !positions.has(partitionKey(one)));
+    if (unknown().length === 0) return positions;
+    const groups = await admin.listConsumerGroupOffsets([applicationId], LOOKUP_CALL);
+    for (const [key, { offset }] of groups.get(applicationId) ?? [])
+      if (!positions.has(key)) positions.set(key, offset);
+    return new Map([...positions, ...(await this.offsets.list(unknown(), 'earliest'))]);
+  }
+
   private async findNewPartitions(tasks: readonly AssignedTask[]): Promise<void> {
     const grown = new Set(
       tasks.flatMap((task) => (this.inputsOf(task).length === 0 ? this.sourcesOf(task) : [])),

@@ -40,6 +40,7 @@ export function sessionStore<K, V>(
   return {
     name: options.name,
     kind: 'session',
+    graceMs: options.retentionMs,
     changelogConfigs: changelogConfigs(options, retained('compact,delete', options.retentionMs)),
     keySerde: options.key,
     serdes: options,

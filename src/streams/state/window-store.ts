@@ -55,6 +55,7 @@ export function windowStore<K, V>(
   return {
     name: options.name,
     kind: 'window',
+    graceMs: options.retentionMs,
     windows: `size ${options.sizeMs} ms`,
     changelogConfigs: changelogConfigs(options, retained('compact,delete', options.retentionMs)),
     keySerde: options.key,

@@ -17,7 +17,7 @@ export const NEXT_ENTRY = '#next';
 const VERSION = 2;
 
 /**
- * Undefined if the task has none. Kafka Streams and version 0.4.0 commit unknown entries again while they close
+ * Undefined if the task has none. Kafka Streams commits unknown entries again while it closes
  * windows, so a watermark is outdated once the task's highest `partitionTime` has advanced without it.
  */
 export function committedWatermark({ partitionTime, times }: OffsetMetadata): number | undefined {

@@ -68,6 +68,7 @@ export const even = (value: Text): boolean => number(value) % 2 === 0;
 export const ref = (value: Text): Text => (letter(value) === 'z' ? null : letter(value));
 export const pair = (left: unknown, right: unknown): string => `${left}&${right}`;
 export const add = (sum: string, value: Text): string => `${sum}+${value}`.slice(-24);
+export const fuse = (first: string, second: string): string => `${first}|${second}`.slice(-24);
 export const subtract = (sum: string, value: Text): string => `${sum}-${value}`.slice(-24);
 
 /** A number is a 64-bit integer. */

@@ -6,13 +6,17 @@
 // 4. A versioned store forgets a tombstone that replaces a key's only value at the same timestamp.
 // 5. A lagging input of a windowed cogroup restarts a window that the store has expired.
 // 6. New sliding windows can lack a record that was late for an earlier window, and some updates are sent twice.
+// 7. A session is not extended by a record that is exactly the gap later, once stream time has reached that record.
+// 8. A left or outer join reports a record that arrives within its grace period as unmatched, before its match can follow.
+// 9. `repartition` drops records without a key.
 //
-// With `faulty`, a model has the faults 1 to 5 and must reproduce the trace, which shows that nothing else is corrected.
+// With `faulty`, a model has the faults other than 6 and must reproduce the trace, which shows that nothing else is corrected.
 import { strict as assert } from 'node:assert';
 import {
   add,
   bytesOf,
   even,
+  fuse,
   linesOf,
   type Params,
   pair,
@@ -24,7 +28,9 @@ import {
   type TraceInput,
   type TraceRecord,
 } from './streams-format.ts';
+import { joinModel, type WaitingEntry } from './streams-join-model.ts';
 import {
+  type Aggregate,
   byBytes,
   type Fold,
   hoppingModel,
@@ -254,16 +260,96 @@ function hoppingWindows(fold: Fold, emitted: 'updated' | 'closed'): Model {
   };
 }
 
-const closedSessions: Model = (params, faulty) => {
-  const model = sessionModel(params, faulty);
-  return (input) => ({ out: model(input) });
+const addCounts = (first: Aggregate, second: Aggregate): number => Number(first) + Number(second);
+const sessionKey = ({ key, window }: WindowRow): string => hex(key, window[1], window[0]);
+
+/** With `suppressed`, the buffer's changelog is left out: see {@link withRecordedBuffer}. */
+function sessions(fold: Fold, emitted: 'updated' | 'bytes' | 'closed' | 'suppressed'): Model {
+  return (params, faulty, head) => {
+    const merge = fold === COUNT ? addCounts : (x: Aggregate, y: Aggregate) => fuse(`${x}`, `${y}`);
+    const model = sessionModel(params, fold, merge, faulty);
+    let buffer: WindowRow[] = [];
+    let now = -1;
+    return (input) => {
+      const { updated, merged, closed } = model(input);
+      const changes = [...merged.map((row) => ({ ...row, value: null })), ...updated];
+      const stored = changes.map(({ value, ...row }) => ({
+        keyHex: sessionKey({ value: 0, ...row }),
+        valueHex: value === null ? null : hex(value),
+        ts: input.ts,
+      }));
+      const topics = { [only(head.changelogTopics, 'aggregate')]: stored };
+      if (emitted === 'updated') return { out: changes, ...topics };
+      if (emitted === 'closed') return { out: closed, ...topics };
+      if (emitted === 'bytes')
+        return {
+          out: changes.map(({ value, ...row }) => ({
+            keyHex: sessionKey({ value: 0, ...row }),
+            value,
+            ts: row.ts,
+          })),
+          ...topics,
+        };
+      const replaced = [...merged, ...updated].map(sessionKey);
+      buffer = [...buffer.filter((row) => !replaced.includes(sessionKey(row))), ...updated];
+      now = Math.max(now, ...updated.map(({ ts }) => ts));
+      const lastFinalEnd = now - params.gap - params.grace - (faulty ? 0 : 1);
+      const out = buffer
+        .filter(({ ts }) => ts <= lastFinalEnd)
+        .sort((x, y) => x.ts - y.ts || byBytes(sessionKey(x), sessionKey(y)));
+      buffer = buffer.filter((row) => !out.includes(row));
+      return { out, ...topics };
+    };
+  };
+}
+
+function streamJoin(isOuter: boolean, keyOf = ({ key }: TraceInput): Text => key): Model {
+  const int32 = (value: number): string => value.toString(16).padStart(8, '0');
+  const loggedEntry = ({ isLeft, key, ts, values }: WaitingEntry) => {
+    const side = isLeft ? '01' : '00';
+    const list = values.map((value) => int32(value.length + 1) + side + hex(value)).join('');
+    return {
+      keyHex: hex(ts) + side + hex(key),
+      valueHex: values.length === 0 ? null : `01${int32(values.length)}${list}`,
+    };
+  };
+  return (params, faulty, head) => {
+    const model = joinModel(params, isOuter, faulty);
+    return (input) => {
+      const { results, entries } = model(input.topic === 'a' ? { ...input, key: keyOf(input) } : input);
+      const waiting = entries.map((entry) => ({ ...loggedEntry(entry), ts: input.ts }));
+      return { out: results, [only(head.changelogTopics, 'shared')]: waiting };
+    };
+  };
+}
+
+const repartitioned: Model = (_, faulty, head) => {
+  return ({ value, ts }) => {
+    const key = ref(value);
+    const written = (text: Text) =>
+      faulty && key === null
+        ? []
+        : [{ ...logged({ key, value: text, ts }), ...(key === null && { keyHex: null }) }];
+    return {
+      out: faulty && key === null ? [] : [{ key, value: `${value}!`, ts }],
+      [only(head.repartitionTopics, 'kstream')]: written(value),
+      [only(head.repartitionTopics, 'again')]: written(`${value}!`),
+    };
+  };
 };
 
 const MODELS: Readonly<Record<string, Model>> = {
   'cogroup-tumbling': hoppingWindows(SUM, 'updated'),
   'on-close-tumbling': hoppingWindows(COUNT, 'closed'),
   'on-close-hopping': hoppingWindows(SUM, 'closed'),
-  'on-close-session': closedSessions,
+  'on-close-session': sessions(COUNT, 'closed'),
+  'session-aggregate': sessions(SUM, 'updated'),
+  'session-count-bytes': sessions(COUNT, 'bytes'),
+  'suppress-session': sessions(COUNT, 'suppressed'),
+  'stream-stream-left': streamJoin(false),
+  'stream-stream-outer': streamJoin(true),
+  'stream-stream-rekeyed': streamJoin(false, ({ value }) => ref(value)),
+  repartition: repartitioned,
   'stream-global-left': globalLeftJoin,
   'foreign-key-inner': foreignKeyJoin(false),
   'foreign-key-left': foreignKeyJoin(true),
@@ -307,7 +393,7 @@ export function correctionOf(head: TraceHead, { params }: TraceCase): Correction
   const model = MODELS[head.topology];
   if (model === undefined) return (_, recorded) => recorded;
   const [faulty, correct] = [model(params, true, head), model(params, false, head)];
-  return (input, recorded) => {
+  const correction: Correction = (input, recorded) => {
     const topics = faulty(input, recorded);
     const reproduced = recordsOf(topics);
     for (const topic of Object.keys(topics))
@@ -317,6 +403,25 @@ export function correctionOf(head: TraceHead, { params }: TraceCase): Correction
         `the model does not reproduce Apache's ${topic}`,
       );
     return [...recorded.filter(({ topic }) => !(topic in topics)), ...recordsOf(correct(input, recorded))];
+  };
+  return head.topology === 'suppress-session' ? withRecordedBuffer(head, correction) : correction;
+}
+
+/** Until a step's results first differ from the trace, the changelog of the `suppress` buffer must equal it too. */
+function withRecordedBuffer(head: TraceHead, correction: Correction): Correction {
+  const buffer = only(head.changelogTopics, 'final');
+  let hasDiffered = false;
+  return (input, recorded, actual) => {
+    const expected = correction(input, recorded, actual);
+    const others = (records: readonly TraceRecord[]): TraceRecord[] =>
+      records.filter(({ topic }) => topic !== buffer);
+    const lines = (records: readonly TraceRecord[]): string =>
+      `${['out', only(head.changelogTopics, 'aggregate')].map((topic) => linesOf(records, topic))}`;
+    // The entry of a merged session gives no result, but leaves the buffer a millisecond later too.
+    const deletions = (records: readonly TraceRecord[]): number =>
+      records.filter(({ topic, valueHex }) => topic === buffer && valueHex === null).length;
+    hasDiffered ||= lines(expected) !== lines(recorded) || deletions(actual) < deletions(recorded);
+    return hasDiffered ? [...others(expected), ...actual.filter(({ topic }) => topic === buffer)] : expected;
   };
 }
 

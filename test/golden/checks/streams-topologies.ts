@@ -24,6 +24,7 @@ import {
   add,
   bytesOf,
   even,
+  fuse,
   letter,
   number,
   type Params,
@@ -56,7 +57,6 @@ const isEven = ({ value }: Valued): boolean => even(value);
 const byRef = ({ value }: Valued): Text => ref(value);
 const mark = ({ value }: Valued): string => `${value}!`;
 const zero = (): string => '0';
-const fuse = (first: string, second: string): string => `${first}|${second}`.slice(-24);
 
 const tumblingOf = (p: Params) => tumbling({ sizeMs: p.size, graceMs: p.grace });
 const hoppingOf = (p: Params) => hopping({ sizeMs: p.size, advanceMs: p.advance, graceMs: p.grace });

@@ -73,41 +73,50 @@ export function hoppingModel(
   };
 }
 
-/** Returns the counts of the sessions that a record closes. With `faulty`, sessions expire with their store's segment. */
-export function sessionModel({ gap, grace }: Params, faulty: boolean): (input: TraceInput) => WindowRow[] {
+export interface SessionChanges extends WindowChanges {
+  /** The sessions that the updated one has replaced. */
+  readonly merged: readonly WindowRow[];
+}
+
+/**
+ * Records that are at most the gap apart share a session. With `faulty`, a session is not extended in its last
+ * millisecond, and it expires with its store's segment.
+ */
+export function sessionModel(
+  { gap, grace }: Params,
+  fold: Fold,
+  merge: (first: Aggregate, second: Aggregate) => Aggregate,
+  faulty: boolean,
+): (input: TraceInput) => SessionChanges {
   const segment = (time: number): number =>
     Math.floor(time / Math.max(Math.floor((gap + grace) / 2), 60_000));
   let rows: WindowRow[] = [];
   let now = -1;
   let newest = -1;
-  return ({ key, ts }) => {
-    if (key === null) return [];
+  return (input) => {
+    const { key, ts } = input;
+    if (key === null) return { ...NO_CHANGES, merged: [] };
     now = Math.max(now, ts);
     const closeTime = now - grace - gap;
-    const near = rows.filter(
+    const near = inClosingOrder(rows).filter(
       ({ key: own, window: [start, end] }) =>
-        own === key && end >= ts - gap && start <= ts + gap && end > newest - gap - grace,
+        own === key && end >= ts - gap && start <= ts + gap && (!faulty || end > newest - gap - grace),
     );
     const start = Math.min(ts, ...near.map((row) => row.window[0]));
     const end = Math.max(ts, ...near.map((row) => row.window[1]));
-    if (end >= closeTime) {
-      rows = rows.filter(
-        (row) =>
-          !near.includes(row) && !(row.key === key && row.window[0] === start && row.window[1] === end),
-      );
-      rows.push({
-        key,
-        window: [start, end],
-        value: near.reduce((sum, row) => sum + Number(row.value), 1),
-        ts: end,
-      });
-      newest = Math.max(newest, end);
-    }
+    if (end < closeTime) return { ...NO_CHANGES, merged: [] };
+    const value = fold.add(near.map((row) => row.value).reduce(merge, fold.initial), input);
+    const updated: WindowRow = { key, window: [start, end], value, ts: end };
+    rows = rows.filter(
+      (row) => !near.includes(row) && !(row.key === key && row.window[0] === start && row.window[1] === end),
+    );
+    rows.push(updated);
+    newest = Math.max(newest, end);
     const closed = rows.filter(
       (row) => row.ts < closeTime && (!faulty || segment(row.ts) >= segment(newest - gap - grace)),
     );
     rows = rows.filter((row) => row.ts >= closeTime);
-    return inClosingOrder(closed);
+    return { updated: [updated], merged: start === end ? [] : near, closed: inClosingOrder(closed) };
   };
 }
 

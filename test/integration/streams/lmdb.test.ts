@@ -14,7 +14,7 @@ describe('stores in lmdb', () => {
   const directory = mkdtempSync(join(tmpdir(), 'streams-state-'));
   let storage: Storage;
   before(async () => {
-    storage = openDiskStorage(await openLmdb(directory));
+    storage = openDiskStorage(await openLmdb(directory), { nowMs: () => 0 });
   });
   after(async () => {
     await storage.close();

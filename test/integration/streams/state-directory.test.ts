@@ -67,7 +67,8 @@ it('an application resumes from its state directory, unless the topics there are
 
   await cluster.producer().send({ topic: 'names', key: 'c', value: '' });
   await cluster.admin().deleteRecords([{ topic: 'names', partition: 0, beforeOffset: 3 }]);
-  assert.deepEqual(await runOnce('d'), [3n, 2, 'd', 3]);
+  // The changelog has a transaction marker between its two records.
+  assert.deepEqual(await runOnce('d'), [3n, 3, 'd', 3]);
   assert.match(warnings.join(), /offset 2 of names-0 no longer exists/);
 
   await cluster.reset();

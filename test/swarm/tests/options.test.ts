@@ -18,7 +18,7 @@ describe('the command line of the simulation', () => {
   it('selects one system by its exact name, and several by a prefix', () => {
     const chosen = (system: string) => readOptions(['--system', system])?.chosen.map(({ name }) => name);
     assert.deepEqual(chosen('streams'), ['streams']);
-    assert.deepEqual(chosen('streams-all'), ['streams', 'streams-equivalence']);
+    assert.deepEqual(chosen('streams-all'), ['streams', 'streams-equivalence', 'streams-defaults']);
     assert.deepEqual(chosen('zookeeper'), chosen('zookeeper-all'));
   });
 

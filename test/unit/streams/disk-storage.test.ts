@@ -13,7 +13,7 @@ const offsets = (offset: number) => new Map([['s', offset]]);
 
 async function opened(keys = '') {
   const directory = new MemoryDirectory();
-  const storage = openDiskStorage(directory);
+  const storage = openDiskStorage(directory, { nowMs: () => 0 });
   const task = await storage.open('0_0');
   const bytes = task.bytes('s');
   for (const key of keys) put(bytes, key);
@@ -108,7 +108,7 @@ describe('the storage on disk', () => {
     const database = directory.open('0_0');
     await database.write([[Buffer.of(0, 0), Buffer.from('{"format":2}')]]);
     await database.close();
-    await assert.rejects(openDiskStorage(directory).open('0_0'), /unknown format 2/);
+    await assert.rejects(openDiskStorage(directory, { nowMs: () => 0 }).open('0_0'), /unknown format 2/);
     assert.equal(directory.opened.size, 0);
   });
 });

@@ -19,7 +19,7 @@ const { model } = topology(
 /** Tables that are opened one after the other on one state directory. */
 function instance(limitBytes = 1_000_000) {
   const directory = new MemoryDirectory();
-  const storage = openDiskStorage(directory);
+  const storage = openDiskStorage(directory, { nowMs: () => 0 });
   const changelogs = fakeChangelogs();
   const memory = new MemoryBudget(limitBytes);
   const source = { id: 'id', partitions: 1 };

@@ -36,14 +36,14 @@ export function joinStreamTable(
   const input = repartitionIfRequired(stream, options.name ?? stream.name, {
     key: chooseSerde(options.key ?? stream.key, table.key),
     value: options.value,
-    keepNullKeys: isLeft,
+    nullKeys: isLeft ? 'keep' : 'drop',
   });
   const name = graph.name(isLeft ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-', options.name);
   if (graceMs !== undefined) checkGrace(name, graceMs, table.historyMs);
   const bufferSpec =
     graceMs === undefined
       ? undefined
-      : joinBuffer(`${name}-Buffer`, requireSerdes(`the buffer of ${name}`, input), graceMs);
+      : { ...joinBuffer(`${name}-Buffer`, requireSerdes(`the buffer of ${name}`, input), graceMs), graceMs };
   const rows = table.valueGetter();
   const isVersioned = table.historyMs !== undefined;
   graph.copartition([input.name, table.name]);

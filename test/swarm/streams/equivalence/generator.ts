@@ -36,10 +36,10 @@ export interface GeneratedTopology {
 
 interface GeneratorOptions {
   readonly graceMs: number;
-  /** Whether joins of streams may be left or outer joins. */
-  readonly hasOuterJoins: boolean;
   /** Whether each key's sequence of results must be defined, which excludes steps that reorder records. */
   readonly isOrdered?: boolean;
+  /** Whether the last release runs it too, whose joins do not wait for a repartitioned table. */
+  readonly isUpgraded: boolean;
 }
 
 type Items = Stream<Item, Item, Part>;
@@ -111,7 +111,7 @@ function windowedAggregate(random: SimRandom, { graceMs }: GeneratorOptions): Ge
   const isRekeyed = random.chance(0.9);
   const left = drawStream(random, LEFT, isRekeyed);
   const right = isRekeyed && random.chance(0.25) ? drawStream(random, RIGHT, true) : undefined;
-  // Timestamps are even, so no record arrives in the last millisecond of a session, where it would start another.
+  // Timestamps are even, so no two records are exactly a gap apart, where the last release starts another session.
   const [kind, windows] = pick(random, [
     ['tumbling', (library: Library) => library.tumbling({ sizeMs: 400, graceMs })],
     ['hopping', (library: Library) => library.hopping({ sizeMs: 600, advanceMs: 200, graceMs })],
@@ -143,18 +143,13 @@ function windowedAggregate(random: SimRandom, { graceMs }: GeneratorOptions): Ge
   };
 }
 
-function streamJoin(
-  random: SimRandom,
-  { graceMs, hasOuterJoins, isOrdered }: GeneratorOptions,
-): GeneratedTopology {
+function streamJoin(random: SimRandom, { graceMs, isOrdered }: GeneratorOptions): GeneratedTopology {
   const isRekeyed = random.chance(0.7);
   const [left, right] = [
     drawStream(random, LEFT, isRekeyed, isOrdered),
     drawStream(random, RIGHT, random.chance(0.5), isOrdered),
   ];
-  const kind = hasOuterJoins
-    ? pick(random, [...(isOrdered ? [] : ['join']), 'leftJoin', 'outerJoin'])
-    : 'join';
+  const kind = pick(random, [...(isOrdered ? [] : ['join']), 'leftJoin', 'outerJoin']);
   return {
     name: `${kind} (grace ${graceMs}) of ${left.name} and ${right.name}`,
     inputs: { [LEFT]: 'stream', [RIGHT]: 'stream' },
@@ -171,9 +166,15 @@ function streamJoin(
   };
 }
 
-function lookup(random: SimRandom): GeneratedTopology {
+function lookup(random: SimRandom, { isUpgraded }: GeneratorOptions): GeneratedTopology {
   const left = drawStream(random, LEFT, true);
-  const kind = pick(random, ['fixed', 'fixed', 'global', 'versioned']);
+  const kind = pick(random, [
+    'fixed',
+    'fixed',
+    'global',
+    'versioned',
+    ...(isUpgraded ? [] : ['repartitioned']),
+  ]);
   return {
     name: `join of ${left.name} and a ${kind} table`,
     inputs: { [LEFT]: 'stream', [RIGHT]: kind === 'versioned' ? 'table' : 'fixed table' },
@@ -185,6 +186,8 @@ function lookup(random: SimRandom): GeneratedTopology {
       const serdes = { key, leftValue: value };
       if (kind === 'global')
         write(items.leftJoin(from.globalTable(rows), combine, { by: (record) => record.key }));
+      else if (kind === 'repartitioned')
+        write(items.leftJoin(from.stream(rows).repartition().toTable(), combine, serdes));
       else if (kind === 'fixed') write(items.leftJoin(from.table(rows), combine, serdes));
       else
         write(

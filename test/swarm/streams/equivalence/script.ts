@@ -6,12 +6,11 @@ import type { SchemaOwner } from './formats.ts';
 import type { GeneratedTopology } from './generator.ts';
 
 const ROUNDS = 10;
-const LAST_UPGRADE = 6;
 /** By round. */
 const DEPLOYMENTS: Readonly<Record<number, Step>> = {
   2: { kind: 'upgrade' },
   4: { kind: 'roll back' },
-  [LAST_UPGRADE]: { kind: 'upgrade' },
+  6: { kind: 'upgrade' },
 };
 /** Begins the ids of the records that only advance stream time. Results with them are not compared. */
 export const CLOSING_PREFIX = 'E';
@@ -113,7 +112,7 @@ export function drawScript(random: SimRandom, generated: GeneratedTopology, opti
       const [kind, instance] = [pick(random, options.faults), random.below(options.instances)];
       steps.push({ kind, instance, forMs: random.below(3000) });
     }
-    if (options.hasSchemas && (!options.hasUpgrades || round > LAST_UPGRADE) && random.chance(0.25)) {
+    if (options.hasSchemas && random.chance(0.25)) {
       const part = pick(random, ['key', 'value'] as const);
       const isProducer = random.chance(0.4) && (part === 'value' || ignoresLeftKeys === true);
       steps.push({ kind: 'add field', owner: isProducer ? 'producer' : 'application', part });

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { topology } from '../../../src/streams/index.ts';
+import {
+  Application,
+  committedRows,
+  runToEnd,
+  runToFailure,
+  texts,
+} from '../../support/streams/application.ts';
+import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+
+const counting = topology((from) =>
+  from
+    .stream(texts('in'))
+    .groupBy(({ value }) => value, { key: text })
+    .count()
+    .toStream()
+    .mapValues(({ value }) => `${value}`)
+    .to(texts('out')),
+);
+
+const createTopics = ({ admin }: OneBroker) =>
+  admin.createTopics([{ name: 'in', partitions: 2 }, { name: 'out' }]);
+const send = ({ producer }: OneBroker) => producer.send({ topic: 'in', key: 'k', value: 'v' });
+
+describe('exactly-once processing by default', () => {
+  const setting = 'transaction.state.log.replication.factor';
+  withBroker(
+    `fails with both remedies if there are fewer brokers than ${setting}`,
+    async (setup) => {
+      await createTopics(setup);
+      await send(setup);
+      await runToFailure(setup, counting, new RegExp(`${setting}.*or set exactlyOnce to false`), {
+        maxBlockMs: 3000,
+      });
+      await runToEnd(setup, counting, { exactlyOnce: false });
+      assert.deepEqual(await committedRows(setup, 'out'), [['v', '1']]);
+    },
+    { [setting]: '2' },
+  );
+
+  withBroker('accepts a commit interval above the usual transaction timeout', async (setup) => {
+    await createTopics(setup);
+    await send(setup);
+    await runToEnd(setup, counting, { commitIntervalMs: 30_000, instances: 1 });
+    assert.deepEqual(await committedRows(setup, 'out'), [['v', '1']]);
+  });
+
+  withBroker('commits as soon as it has caught up, and not while it is idle', async (setup) => {
+    const { sim } = setup.cluster;
+    await createTopics(setup);
+    const [app] = (await new Application(setup, counting, { instances: 1 }).settle()).instances;
+    const consumer = new Consumer(setup.env, {
+      ...CONNECTION,
+      isolationLevel: 'read_committed',
+      autoOffsetReset: 'earliest',
+    });
+    consumer.assign([{ topic: 'out', partition: 0 }]);
+    const delays: number[] = [];
+    for (let round = 0; round < 9; round++) {
+      await send(setup);
+      const sentMs = sim.nowMs;
+      assert.equal((await consumer.poll({ timeoutMs: 2000 })).length, 1);
+      delays.push(sim.nowMs - sentMs);
+    }
+    assert.ok((delays.sort((a, b) => a - b)[4] ?? Infinity) < 80, `${delays}`);
+    await sim.advance(2000);
+    const commits = app?.metrics().commits;
+    await sim.advance(5000);
+    assert.equal(app?.metrics().commits, commits);
+  });
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { type Sources, type Table, topology } from '../../../src/streams/index.ts';
+import { Application, committedRows, runToEnd, texts } from '../../support/streams/application.ts';
+import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+
+const KEYS = Array.from({ length: 8 }, (_, index) => `key ${index}`);
+const TABLES: Record<string, (from: Sources) => Table<string, string>> = {
+  plain: (from) => from.table(texts('rows')),
+  repartitioned: (from) => from.stream(texts('rows')).repartition().toTable(),
+  'twice repartitioned': (from) => from.stream(texts('rows')).repartition().repartition().toTable(),
+};
+
+const createTopics = ({ admin }: OneBroker) =>
+  admin.createTopics([{ name: 'in', partitions: 2 }, { name: 'rows', partitions: 2 }, { name: 'out' }]);
+const send = (producer: Producer, topic: string) =>
+  producer.sendMany(KEYS.map((key) => ({ topic, key, value: topic })));
+const values = async (setup: OneBroker) => (await committedRows(setup, 'out')).map(([, value]) => value);
+
+describe('a stream record on two instances', () => {
+  for (const [kind, tableOf] of Object.entries(TABLES))
+    withBroker(
+      `waits for the rows of a ${kind} table that a transaction hides, and logs that`,
+      async (setup) => {
+        const { cluster, env, producer } = setup;
+        await createTopics(setup);
+        const built = topology((from) =>
+          from
+            .stream(texts('in'))
+            .leftJoin(tableOf(from), (_, row) => row ?? 'none')
+            .to(texts('out')),
+        );
+        const application = await new Application(setup, built, {
+          fetchMaxWaitMs: 2000,
+          heartbeatIntervalMs: 1000,
+        }).settle();
+        const open = new Producer(env, { ...CONNECTION, transactionalId: 'import' });
+        await open.initTransactions();
+        await open.transaction(async () => {
+          await send(open, 'rows');
+          await cluster.sim.advance(10);
+          await send(producer, 'in');
+          await cluster.sim.advance(35_000);
+        });
+        assert.deepEqual(await application.finish(), []);
+        assert.deepEqual(await values(setup), Array(KEYS.length).fill('rows'));
+        assert.match(application.warnings.join(), /a table join of task \S+ has waited 30000 ms .*rows/);
+      },
+    );
+
+  withBroker('does not wait for a table that its own task feeds', async (setup) => {
+    await createTopics(setup);
+    const built = topology((from) => {
+      const stream = from.stream(texts('in'));
+      const counts = stream.groupBy(({ key }) => key, { key: text }).count();
+      stream.leftJoin(counts, (value) => value).to(texts('out'));
+    });
+    await send(setup.producer, 'in');
+    await runToEnd(setup, built);
+    assert.equal((await values(setup)).length, KEYS.length);
+  });
+
+  withBroker(
+    'does not wait for an upstream partition whose records were deleted before the start',
+    async (setup) => {
+      await createTopics(setup);
+      await send(setup.producer, 'rows');
+      await setup.admin.deleteRecords(
+        [0, 1].map((partition) => ({ topic: 'rows', partition, beforeOffset: -1 })),
+      );
+      await send(setup.producer, 'in');
+      await runToEnd(
+        setup,
+        topology((from) =>
+          from
+            .stream(texts('in'))
+            .leftJoin(from.stream(texts('rows')).repartition().toTable(), (value) => value)
+            .to(texts('out')),
+        ),
+      );
+      assert.equal((await values(setup)).length, KEYS.length);
+    },
+  );
+});
