@@ -7,7 +7,7 @@ import {
   topicName,
 } from '../core/model.ts';
 import { nodesFrom } from '../task/overtaking.ts';
-import { isLookup, nodesDownstream, sourcesOf, writesTo } from './stages.ts';
+import { isLookup, sourcesOf, writesTo } from './stages.ts';
 
 /** The topics that a sub-topology's stream-table joins depend on, by their names in Kafka. */
 export interface Lookups {
@@ -44,8 +44,11 @@ function upstreamSources(
   reader: Subtopology,
   tables: readonly SourceNode[],
 ): SourceNode[] {
-  const dependent = new Set(sourcesOf(reader).flatMap((source) => nodesDownstream(model, source)));
-  const writers = model.subtopologies.filter(({ nodes }) => !nodes.some((node) => dependent.has(node)));
+  const dependent = new Set([reader]);
+  // The loop also visits the sub-topologies that it adds.
+  for (const writer of dependent)
+    for (const one of model.subtopologies) if (writesTo(writer, one)) dependent.add(one);
+  const writers = model.subtopologies.filter((one) => !dependent.has(one));
   const visited = new Set<SourceNode>();
   const before = (target: SourceNode): SourceNode[] =>
     writers.flatMap((writer) =>

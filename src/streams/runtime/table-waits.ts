@@ -148,6 +148,7 @@ export class TableWaits {
     const tables = inputs
       .map(({ partition }) => partition)
       .filter(({ topic }) => lookups.tables.includes(topic));
+    local.awaitedTopics = lookups.upstream;
     return { local, streams, steps: [...upstream, tables], ends: undefined };
   }
 
@@ -183,6 +184,7 @@ export class TableWaits {
       if (steps.length > 1) continue;
       for (const input of local.inputs) input.neededEnd = wait.ends.get(partitionKey(input.partition)) ?? -1;
       for (const { queue, end } of streams) queue.joinableEnd = end;
+      local.awaitedTopics = [];
       this.waits.delete(local);
     }
   }

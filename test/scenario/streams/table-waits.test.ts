@@ -62,6 +62,46 @@ describe('a stream record on two instances', () => {
     assert.equal((await values(setup)).length, KEYS.length);
   });
 
+  withBroker('does not wait in a circle of three joins', async (setup) => {
+    const names = ['a', 'b', 'c'];
+    await setup.admin.createTopics([...names.map((name) => ({ name, partitions: 2 })), { name: 'out' }]);
+    const built = topology((from) => {
+      const streams = names.map((name) => from.stream(texts(name)));
+      const counts = streams.map((stream) => stream.groupBy(({ key }) => key, { key: text }).count());
+      for (const [index, table] of counts.entries())
+        streams
+          .at(index - 1)
+          ?.leftJoin(table, (value) => value)
+          .to(texts('out'));
+    });
+    for (const name of names) await send(setup.producer, name);
+    const application = new Application(setup, built);
+    await setup.cluster.sim.advance(10_000);
+    assert.equal((await values(setup)).length, 3 * KEYS.length);
+    assert.deepEqual(await application.finish(), []);
+  });
+
+  withBroker('does not hold back the tasks that repartition the table of its two joins', async (setup) => {
+    await createTopics(setup);
+    const built = topology((from) => {
+      const rows = from.stream(texts('rows')).repartition().toTable();
+      from
+        .stream(texts('in'))
+        .join(rows, (_, row) => row)
+        .rekey(({ key }) => key, { key: text, value: text })
+        .join(rows, (_, row) => row)
+        .to(texts('out'));
+    });
+    for (const topic of ['rows', 'in', 'rows']) {
+      await send(setup.producer, topic);
+      await setup.cluster.sim.advance(10);
+    }
+    const application = new Application(setup, built, { instances: 1 });
+    assert.deepEqual(await application.finish(), []);
+    assert.deepEqual(application.warnings, []);
+    assert.deepEqual(await values(setup), Array(KEYS.length).fill('rows'));
+  });
+
   withBroker(
     'does not wait for an upstream partition whose records were deleted before the start',
     async (setup) => {
