@@ -13,7 +13,7 @@ export interface Encoding {
   /** The topic whose key bytes decide the partitions, and the id of the schema in those bytes. */
   partitionedBy?: string | undefined;
   partitionSchema?: number | undefined;
-  /** True for a repartition topic that keeps its keys in the partitions of their own bytes instead. */
+  /** True for a repartition topic whose partitions are decided by its own key bytes, not by `partitionedBy`. */
   exempt?: boolean | undefined;
   /** The subjects that a reset deletes. */
   subjects?: readonly string[] | undefined;
