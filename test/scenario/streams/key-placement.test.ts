@@ -108,6 +108,20 @@ describe('an input with another partitioner', () => {
     assert.deepEqual(await lastValues(setup), Array(KEYS.length).fill('v'));
   });
 
+  withBroker('is named in the remedy, also if the other input meets the error', async (setup) => {
+    const built = topology((from) =>
+      from
+        .stream(texts('in'))
+        .join(from.table(texts('rows')), (_, row) => row)
+        .to(texts('out')),
+    );
+    await createTopics(setup);
+    await send(setup, 'rows', otherPartition);
+    await runToEnd(setup, built);
+    await send(setup, 'in', defaultPartition);
+    await runToFailure(setup, built, /the key of in-.* Read rows with stream/, { instances: 1 });
+  });
+
   withBroker('is counted, but has no known owners until it is repartitioned', async (setup) => {
     await createTopics(setup);
     await send(setup, 'in', otherPartition);
