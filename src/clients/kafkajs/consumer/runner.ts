@@ -77,6 +77,8 @@ export class Runner implements MemberOwner {
   private failure: { readonly error: unknown } | undefined;
   /** The `topic-partition` of the last failed batch, until one of its batches succeeds. */
   private failing: string | undefined;
+  /** A fetch has met damaged records. The error recurs during every backoff, so fetched batches are handled first. */
+  private damage: Error | undefined;
   private isCheckingCoordinator = false;
   private commitNotBeforeMs = 0;
   private commitFailures = 0;
@@ -165,7 +167,12 @@ export class Runner implements MemberOwner {
       }
     }
     if (!this.isMember || member?.hasFailed === true) this.crash(error);
-    else this.retryFor(error, '');
+    else if (isKafkaError(thrown, 'CORRUPT_MESSAGE')) {
+      const { logger, groupId } = this.settings;
+      if (this.damage === undefined) logger.namespace('Runner').error(error.message, { groupId });
+      this.damage = error;
+      this.wake();
+    } else this.retryFor(error, '');
   }
 
   /** The native membership retries without limit. A consumer of kafkajs crashes when it cannot find its coordinator. */
@@ -215,6 +222,11 @@ export class Runner implements MemberOwner {
         if (isRetry && this.failing === undefined) return;
         if (member.mayDeliver(nowMs)) this.startBatches(member);
         if (member.isStable) this.settle(member, nowMs);
+        if (this.damage !== undefined && this.active.size === 0) {
+          this.retryFor(this.damage, '');
+          this.damage = undefined;
+          continue;
+        }
       } else if (this.active.size === 0) {
         this.failure = undefined;
         throw failure.error instanceof KafkaJSNotImplemented ? new Bail(failure.error) : failure.error;

@@ -60,7 +60,11 @@ class Stage {
     await this.world.sim.advance(1000);
   }
 
-  async denyFetch(...topics: string[]): Promise<void> {
+  denyFetch(...topics: string[]): Promise<void> {
+    return this.failFetch(DENIED, topics);
+  }
+
+  async failFetch(errorCode: number, topics: string[]): Promise<void> {
     const { topics: known } = this.metadata ?? { topics: [] };
     const ids = known.filter(({ name }) => topics.includes(`${name}`)).map(({ topicId }) => `${topicId}`);
     this.change(FetchRequest, (response: Infer<typeof FetchResponse>) => ({
@@ -69,7 +73,7 @@ class Stage {
         ids.includes(`${one.topicId}`)
           ? {
               ...one,
-              partitions: one.partitions.map((each) => ({ ...each, errorCode: DENIED, records: null })),
+              partitions: one.partitions.map((each) => ({ ...each, errorCode, records: null })),
             }
           : one,
       ),
@@ -120,6 +124,20 @@ describe('a consumer of the facade with unauthorized topics', () => {
     await stage.trial.send();
     await stage.world.sim.advance(2000);
     assert.deepEqual([stage.crashes, stage.values, stage.lines.length], [[], ['x'], 2]);
+  });
+});
+
+describe('a consumer of the facade with a damaged partition', () => {
+  scenario('handles the other partitions between its retries, and then crashes', async (stage) => {
+    await stage.run();
+    await stage.failFetch(ErrorCode.CORRUPT_MESSAGE, ['b']);
+    // By now, the error recurs during every backoff.
+    await stage.world.sim.advance(3000);
+    await stage.trial.send();
+    await stage.world.until('the healthy message', () => stage.values.length === 1);
+    assert.deepEqual(stage.crashes, []);
+    assert.match(`${stage.lines[0]}`, /b-0 .*damaged/);
+    await stage.world.until('the crash', () => stage.crashes.length > 0);
   });
 });
 
