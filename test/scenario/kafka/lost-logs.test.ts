@@ -202,6 +202,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       await cluster.startBroker(1, { 'streamkeeper.allow.missing.logs': 'true' });
       await inSync(cluster, 1);
       assert.ok(logged(cluster, /an in-sync replica may have lost records: its log is missing/));
+      assert.ok(logged(cluster, /reset the offsets of those groups/));
     }));
 
   it('hands over to the longest log after a power failure, without an operator', () =>
