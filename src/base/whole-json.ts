@@ -1,5 +1,5 @@
 /** Writes JSON that has all of a value's content. */
-import { isBoxedPrimitive, isDate, isMap, isSet } from 'node:util/types';
+import { isBoxedPrimitive, isDate, isMap, isSet, isTypedArray } from 'node:util/types';
 import { stringifyWithBigints } from './json-integers.ts';
 import { shortened } from './text.ts';
 
@@ -14,7 +14,7 @@ export function stringifyWhole(value: unknown, bigints: boolean): string {
   return text;
 }
 
-/** Throws a TypeError for content that `JSON.stringify` writes as `{}` or `null`. Returns whether there is a bigint. */
+/** Throws a TypeError for content that `JSON.stringify` writes as `{}` or `null`, and for typed arrays. Returns whether there is a bigint. */
 export function checkJsonValue(value: unknown): boolean {
   return inspect(value, '', 0);
 }
@@ -46,23 +46,30 @@ function inspectMembers(value: object, isPlain: boolean, name: string, depth: nu
     return hasBigint;
   }
   if (!isPlain) refuseHiddenContent(value, name);
+  let isEmpty = true;
   for (const key in value) {
+    isEmpty = false;
     const member = (value as Record<string, unknown>)[key];
     if (typeof member === 'string' || Number.isFinite(member)) continue;
     if (Object.hasOwn(value, key) && inspect(member, key, depth + 1)) hasBigint = true;
   }
+  // Before Node 22, the constructor of an iterator is Object.
+  if (isPlain && isEmpty) refuseHiddenContent(value, name);
   return hasBigint;
 }
 
 /** Built-in classes such as Set, Promise and Error do not keep their content in enumerable properties. */
 function refuseHiddenContent(value: object, name: string): void {
   const tag = Object.prototype.toString.call(value);
-  if (tag === '[object Object]' || ArrayBuffer.isView(value) || isBoxedPrimitive(value)) return;
+  if (tag === '[object Object]' || isBoxedPrimitive(value)) return;
+  const what = `an instance of ${tag.slice('[object '.length, -1)}`;
+  if (isTypedArray(value)) throw refusal(name, what, 'use [...array], or Base64 text for bytes');
   if (isSet(value)) throw refusal(name, 'a Set', 'use [...set]');
   if (isMap(value)) throw refusal(name, 'a Map', 'use Object.fromEntries(map)');
   if (Object.keys(value).length > 0) return;
+  if (Symbol.iterator in value) throw refusal(name, what, 'use [...values]');
   const remedy = tag === '[object Promise]' ? 'await it' : 'convert it to a string, an array or an object';
-  throw refusal(name, `an instance of ${tag.slice('[object '.length, -1)}`, remedy);
+  throw refusal(name, what, remedy);
 }
 
 function refusal(name: string, what: string, remedy: string): TypeError {

@@ -30,6 +30,7 @@ describe('jsonSerde', () => {
   });
 
   it('rounds them with bigints: false', () => {
+    assert.throws(() => jsonSerde({ bigints: 'false' } as never), /without quotes/);
     assert.equal(read('9007199254740993', jsonSerde({ bigints: false })), 2 ** 53);
     assert.throws(() => written(1n, jsonSerde({ bigints: false })), { code: 'SERIALIZATION' });
   });
@@ -43,14 +44,7 @@ describe('jsonSerde', () => {
     class Empty {}
     const error = Object.assign(new Error('x'), { status: 404 });
     const inherited = Object.create({ hidden: new Set() });
-    const instances = [
-      new Date(0),
-      Buffer.of(1),
-      new Uint8Array(),
-      new URL('a:b'),
-      new Tags('a'),
-      new Empty(),
-    ];
+    const instances = [new Date(0), Buffer.of(1), new URL('a:b'), new Tags('a'), new Empty()];
     const others = [
       error,
       inherited,
@@ -74,6 +68,9 @@ describe('jsonSerde', () => {
       [Promise.resolve(1), /Promise .*: await it/],
       [new Error('x'), /an instance of Error/],
       [new ArrayBuffer(1), /ArrayBuffer/],
+      [new Map([[1, 2]]).values(), /Map Iterator .*: use \[\.\.\.values\]/],
+      [[1].values(), /Array Iterator/],
+      [Uint8Array.of(0), /Uint8Array .*Base64/],
       [Number.NaN, /NaN/],
       [Number.NEGATIVE_INFINITY, /-Infinity/],
       [new Date(Number.NaN), /an invalid Date/],

@@ -1,6 +1,12 @@
 import { isRegExp } from 'node:util/types';
 import { invalidArgument } from './kafka-error.ts';
 
+/** Refuses `subscribe('a', 'b')`. A callback of `forEach` also gets further arguments, which are not names. */
+export function refuseSeveralArguments(given: readonly unknown[]): void {
+  if (given.length > 1 && given.every((one) => typeof one === 'string'))
+    throw invalidArgument(`subscribe takes one argument: use subscribe(['${given.join("', '")}'])`);
+}
+
 /**
  * Validates the topics passed to `subscribe`. JavaScript callers may pass a kafkajs-style object or nothing.
  */

@@ -10,7 +10,7 @@ import {
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { invalidArgument, invalidState, isKafkaError, KafkaError } from '../common/kafka-error.ts';
-import { topicNames } from '../common/topic-names.ts';
+import { refuseSeveralArguments, topicNames } from '../common/topic-names.ts';
 import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import type { RecordHandler, ShareRunOptions } from '../handlers/handler-types.ts';
 import { RunSlot } from '../handlers/run-slot.ts';
@@ -149,8 +149,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /** Joins the group, or changes the subscription. Fetched records of other topics are released. */
-  subscribe(topics: string | readonly string[]): void {
+  subscribe(topics: string | readonly string[], ...others: never[]): void {
     this.ensureOpen();
+    refuseSeveralArguments([topics, ...others]);
     const wanted = [...topicNames(topics)];
     if (wanted.length === 0 || wanted.includes('')) {
       throw invalidArgument('subscribe needs a topic: specify at least one, or use unsubscribe()');

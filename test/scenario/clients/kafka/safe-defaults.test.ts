@@ -197,9 +197,48 @@ describe('a producer', () => {
 
 describe('a mistake is refused at the call', () => {
   story('in the options of a client', async (world) => {
-    assert.throws(() => world.member('a', { fromBeginning: false } as never), /mean autoOffsetReset/);
+    assert.throws(() => world.member('a', { fromBeginning: false } as never), /autoOffsetReset: 'latest'/);
+    assert.throws(() => world.member('a', { fromBeginning: true } as never), /autoOffsetReset: 'earliest'/);
     assert.throws(() => world.member('a', { enableAutoCommit: 'false' } as never), /without quotes/);
     assert.throws(() => world.producer({ idempotence: 'false' } as never), /without quotes/);
+  });
+
+  story('in the fields of a record, but not in a copy of a consumed one', async (world) => {
+    await using producer = world.producer();
+    for (const [field, message] of [
+      [{ Key: 'k' }, /mean key/],
+      [{ partiton: 0 }, /mean partition/],
+      [{ header: { a: 'b' } }, /mean headers/],
+    ] as const)
+      await assert.rejects(producer.send({ topic: 'out', value: 'a', ...field }), message);
+    await world.send(['a']);
+    await using consumer = world.member();
+    const [record] = await consumer.poll();
+    assert.ok(record);
+    const copy = { ...record, topic: 'out', note: 'own' };
+    assert.equal((await producer.send(copy)).offset, 0);
+  });
+
+  story('in the arguments of subscribe and assign', async (world) => {
+    await world.send(['a', 'b']);
+    await using consumer = world.member();
+    assert.throws(() => consumer.subscribe('in', 'out' as never), /subscribe\(\['in', 'out'\]\)/);
+    await consumer.unsubscribe();
+    const start = { topic: 'in', partition: 0, offset: 1 };
+    consumer.assign([start]);
+    await world.sleep(1000);
+    const message = /seek\(\{ topic: 'in', partition: 0 \}, 1\)/;
+    await assert.rejects(consumer.poll(), message);
+    await assert.rejects(consumer.records().next(), message);
+    consumer.seek(start, start.offset);
+    const records = await consumer.poll();
+    assert.deepEqual(
+      records.map(({ value }) => value),
+      ['b'],
+    );
+    consumer.assign([]);
+    consumer.assign(records);
+    await assert.doesNotReject(consumer.poll({ timeoutMs: 100 }));
   });
 
   story('in an admin call that changes the cluster', async (_world, admin) => {
