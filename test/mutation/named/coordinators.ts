@@ -154,7 +154,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       system: 'kafka-coordinators',
       seed: 8,
       steps: 3000,
-      invariant: 'deliveries are counted up to the limit',
+      invariant: 'finished records are not redelivered',
     },
   },
   // A record that has failed `share.delivery.count.limit` times is not delivered again.

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { LogFlusher } from '../../../../src/kafka/log/local/log-flusher.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { type ClusterOptions, PARTITION, ReplicaCluster } from '../../../support/kafka/replica-cluster.ts';
 
@@ -238,8 +239,10 @@ scenario('a replica that moves to a log directory with a slow disk, with every r
     await node.replicas?.moves.move(PARTITION, to);
     const copy = node.logManager.getFuture(PARTITION);
     assert.ok(copy !== undefined);
-    const flush = copy.flush.bind(copy);
-    copy.flush = async () => {
+    // Appends call the flusher directly, and their flushes must be slow too.
+    const flusher = copy.flusher as LogFlusher;
+    const flush = flusher.flush.bind(flusher);
+    flusher.flush = async () => {
       await new Promise<void>((resolve) => void cluster.time.after(100, resolve));
       await flush();
     };
