@@ -1,5 +1,6 @@
 /** Requests that name partitions. */
 import assert from 'node:assert/strict';
+import { MAX_LONG } from '../../../src/base/config-keys/config-def.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { upTo } from '../../macro/stalls/trial.ts';
 import { Connection, errorIn, type ReplayLoad } from '../load.ts';
@@ -150,6 +151,7 @@ const fetchInSession = onFilledTopic('Fetch, in a session', (connection, topic) 
 
 export const partitionLoads: readonly ReplayLoad[] = [
   produce('Produce, 1 KB', {}),
+  produce('Produce, 1 KB without flushes', {}, { 'flush.messages': MAX_LONG }),
   pipelined(produce('Produce, five requests in flight', {})),
   produce('Produce, 1 KB with zstd', { compression: 'zstd' }),
   produce('Produce, 16 KB to one partition', { partitions: [0], records: 36 }),

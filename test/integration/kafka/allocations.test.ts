@@ -5,7 +5,8 @@ import { MeasuredServer } from '../../../bench/replay/measured-server.ts';
 
 /** About twice the figures of `npm run bench:replay`, which depend on Node's version. */
 const MAX_HEAP_BYTES = {
-  'Produce, 1 KB': 4000,
+  'Produce, 1 KB': 20_000,
+  'Produce, 1 KB without flushes': 4000,
   'Fetch, last batch': 2000,
   'ListOffsets, latest': 500,
   OffsetCommit: 2400,
