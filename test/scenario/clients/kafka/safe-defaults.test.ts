@@ -219,26 +219,9 @@ describe('a mistake is refused at the call', () => {
     assert.equal((await producer.send(copy)).offset, 0);
   });
 
-  story('in the arguments of subscribe and assign', async (world) => {
-    await world.send(['a', 'b']);
+  story('in the arguments of subscribe', async (world) => {
     await using consumer = world.member();
     assert.throws(() => consumer.subscribe('in', 'out' as never), /subscribe\(\['in', 'out'\]\)/);
-    await consumer.unsubscribe();
-    const start = { topic: 'in', partition: 0, offset: 1 };
-    consumer.assign([start]);
-    await world.sleep(1000);
-    const message = /seek\(\{ topic: 'in', partition: 0 \}, 1\)/;
-    await assert.rejects(consumer.poll(), message);
-    await assert.rejects(consumer.records().next(), message);
-    consumer.seek(start, start.offset);
-    const records = await consumer.poll();
-    assert.deepEqual(
-      records.map(({ value }) => value),
-      ['b'],
-    );
-    consumer.assign([]);
-    consumer.assign(records);
-    await assert.doesNotReject(consumer.poll({ timeoutMs: 100 }));
   });
 
   story('in an admin call that changes the cluster', async (_world, admin) => {

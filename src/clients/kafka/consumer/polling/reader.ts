@@ -1,5 +1,5 @@
 import type { Condition } from '../../../../base/condition.ts';
-import { invalidArgument, invalidState, KafkaError } from '../../common/kafka-error.ts';
+import { invalidState, KafkaError } from '../../common/kafka-error.ts';
 import type { ConsumerGroup } from '../group/consumer-group.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { RecordSource } from './record-source.ts';
@@ -70,7 +70,6 @@ export class Reader {
       this.failure === undefined &&
       !this.isClosed &&
       !this.reading &&
-      this.deps.context.subscription.ignoredStart === undefined &&
       this.turning === undefined &&
       this.deps.group?.isLeaving !== true &&
       member?.needsTurn !== true &&
@@ -87,12 +86,6 @@ export class Reader {
     }
     if (this.deps.context.subscription.kind === 'none') {
       throw invalidState('the consumer has no subscription or assignment: call subscribe or assign first');
-    }
-    const start = this.deps.context.subscription.ignoredStart;
-    if (start !== undefined) {
-      throw invalidArgument(
-        `assign takes no offset: call seek({ topic: '${start.topic}', partition: ${start.partition} }, ${start.offset}) after it, or omit the offset`,
-      );
     }
   }
 

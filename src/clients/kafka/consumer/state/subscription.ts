@@ -21,8 +21,6 @@ export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
  *   none --subscribe(topics), subscribe(pattern), assign--> topics, pattern, manual --unsubscribe--> none
  */
 export class Subscription {
-  /** A partition that was passed to `assign` with an offset, until the next seek. Reads are refused meanwhile. */
-  ignoredStart: Start | undefined;
   kind: SubscriptionKind = 'none';
   /** The subscribed topics: those named, or those that the pattern currently matches. */
   topics: ReadonlySet<string> = new Set();
@@ -76,7 +74,6 @@ export class Subscription {
 
   /** Like {@link get}, and records a seek by the application. */
   sought(wanted: TopicPartition): AssignedPartition {
-    this.ignoredStart = undefined;
     const partition = this.get(wanted);
     partition.seeks++;
     partition.needsSeek = false;
@@ -98,7 +95,6 @@ export class Subscription {
   assignManually(partitions: readonly TopicPartition[]): AssignedPartition[] {
     const missing = partitions.filter((one) => this.find(one) === undefined);
     this.kind = 'manual';
-    this.ignoredStart = missing.find(isStart);
     this.setAssigned(partitions);
     const added = missing.map((one) => this.get(one));
     for (const partition of added) partition.isUnread = true;
@@ -131,7 +127,6 @@ export class Subscription {
   clear(): void {
     this.setAssigned([]);
     this.kind = 'none';
-    this.ignoredStart = undefined;
     this.topics = new Set();
     this.groupTopics = new Set();
     this.pattern = undefined;
@@ -189,11 +184,4 @@ export class Subscription {
     if (!same) this.topics = matches;
     return !same;
   }
-}
-
-type Start = TopicPartition & { readonly offset: number };
-
-/** Records and committed positions also serve as partitions, but have more fields. */
-function isStart(partition: TopicPartition): partition is Start {
-  return 'offset' in partition && Boolean(partition.offset) && Object.keys(partition).length === 3;
 }
