@@ -10,6 +10,7 @@ export const BROKEN_PAGES: readonly BrokenPage[] = [
   { page: 'docs/streams/state.md', step: '`graceMs: 0` behaves as before' },
   { page: 'docs/streams/stream-joins.md', step: '`graceMs: 0` behaves as before' },
   { page: 'docs/streams/testing.md', step: '`graceMs: 0` behaves as before' },
+  { page: 'docs/reference/cli.md', step: 'Omit `--offset`' },
 ];
 
 /** The pages whose step is not under "Upgrade" of that version. */

@@ -100,7 +100,7 @@ describe('the time order of tasks', () => {
       };
       const assigned = { id: `${subtopology}_${tasks.length}`, subtopology, partition: 0 };
       const inputs = subtopology === 1 ? [{ partition: { topic: 'r', partition: 0 }, received: 0 }] : [];
-      tasks.push({ state: 'running', task, assigned, inputs, regulate() {} });
+      tasks.push({ state: 'running', task, assigned, inputs, awaitedTopics: [], regulate() {} });
       return Object.assign(task, { collector: order.collectorOf(assigned) });
     }
     function step(ms = 500) {

@@ -200,7 +200,7 @@ async function readCommitted(peer: Peer): Promise<string> {
       [120, 120, 120],
     );
     assert.equal(await strict.position({ topic, partition: 0 }), 120);
-    await using lax = consumerOf(peer);
+    await using lax = consumerOf(peer, { isolationLevel: 'read_uncommitted' });
     lax.assign(partitions);
     const all = await read(lax, 3 * 105);
     assert.equal(all.filter((value) => value.startsWith('aborted')).length, 150);

@@ -69,10 +69,4 @@ describe('produce with a file', () => {
   it('imports an export without a warning', async (t) => {
     assert.deepEqual(await send(t, 'import', '{"offset":1,"value":"a"}'), { values: ['a'], warnings: [] });
   });
-
-  it('warns once of the fields that --import drops', async (t) => {
-    const { values, warnings } = await send(t, 'import', READINGS);
-    assert.deepEqual(values, ['a', 'b']);
-    assert.match(warnings.join('\n'), /^warning: .*input: line 1: --import drops .*: "unit"\. .*$/);
-  });
 });

@@ -174,6 +174,7 @@ describe('a change of the position', () => {
         resetTo: undefined,
         perhapsCommitted: undefined,
         position: 7,
+        returnedEnd: 7,
         consumed: 7,
         fetchOffset: 7,
         positionEpoch: 2,
