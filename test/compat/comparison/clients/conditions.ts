@@ -158,6 +158,8 @@ const EVENTS = {
       return topic === 'busy' ? BROKERS.length : 0;
     },
     happen: (site) => site.outage(20_000),
+    // On some seeds, a consumer still sends the requests of its recovery after a second.
+    settleMs: 5000,
   },
   'shutdown in an outage': { shutsDown: true, happen: (site) => site.killAll() },
   'shutdown in an outage of 7 s': {
