@@ -24,6 +24,12 @@ export interface Event {
   /** The broker that coordinates a producer which commits each message in a transaction. */
   readonly transactionCoordinator?: number;
   readonly leaderSettings?: Record<string, string>;
+  /** Whether the brokers have their default settings for flushing, instead of Apache's. */
+  readonly hasDefaultFlushing?: true;
+  /** Whether each message for the consumer is committed in its own transaction. */
+  readonly readsTransactions?: true;
+  /** The key of a message whose handler commits it, while auto-commit is on. */
+  readonly committedKey?: string;
   readonly maxWaitMs?: number;
   /** The time from the next message until the cluster is idle. Default 1000. */
   readonly settleMs?: number;
@@ -57,6 +63,19 @@ async function recreateTopic(site: Site): Promise<void> {
 
 const transactions: Event = { only: 'producer', transactionCoordinator: LEADER, maxWaitMs: 240_000 };
 
+const rollingRestart: Event = {
+  // The last controller moves the leaders back to their preferred replicas 5 s after its election.
+  settleMs: 6000,
+  async happen({ cluster, sim }) {
+    for (const id of BROKERS) {
+      await sim.advance(3000);
+      await cluster.stop(id);
+      await sim.advance(1000);
+      await cluster.startBroker(id);
+    }
+  },
+};
+
 const EVENTS = {
   none: {},
   start: {},
@@ -64,6 +83,8 @@ const EVENTS = {
     leaderSettings: { 'max.connections.per.ip.overrides': `${CLIENT_ID}:1` },
   },
   'second member': { only: 'consumer' },
+  'committed transactions': { only: 'consumer', readsTransactions: true },
+  'shutdown after a manual commit': { only: 'consumer', committedKey: 'third', shutsDown: true },
   'added topic': addedTopic,
   'added partition': {
     place: { ...ORDERS, partition: 2 },
@@ -104,18 +125,8 @@ const EVENTS = {
     only: 'consumer',
     happen: (site) => site.moveLeader(OFFSETS, [BOOTSTRAP, COORDINATOR]),
   },
-  'rolling restart': {
-    // The last controller moves the leaders back to their preferred replicas 5 s after its election.
-    settleMs: 6000,
-    async happen({ cluster, sim }) {
-      for (const id of BROKERS) {
-        await sim.advance(3000);
-        await cluster.stop(id);
-        await sim.advance(1000);
-        await cluster.startBroker(id);
-      }
-    },
-  },
+  'rolling restart': rollingRestart,
+  'rolling restart with default flushing': { ...rollingRestart, hasDefaultFlushing: true },
   'frozen bootstrap broker and added topic': { ...addedTopic, happen: (site) => site.freeze(BOOTSTRAP) },
   'frozen leader': { happen: (site) => site.freeze(LEADER) },
   'frozen coordinator': { only: 'consumer', happen: (site) => site.freeze(COORDINATOR) },

@@ -33,6 +33,9 @@ export interface Reader {
   close(): Promise<void>;
 }
 
+/** `commit` commits the offset after this message. */
+type Handler = (key: string, value: string, commit: () => Promise<void>) => Promise<void>;
+
 /** Creates clients with default settings, except that a new group reads from the beginning. */
 export interface Library {
   writer(env: Env): Promise<Writer>;
@@ -40,7 +43,7 @@ export interface Library {
   transactionalWriter(env: Env): Promise<Writer>;
   /** Sends a message in a transaction that stays open. */
   openTransaction?(env: Env, to: Place): Promise<Pick<Writer, 'close'>>;
-  reader(env: Env, handle: (key: string, value: string) => Promise<void>): Reader;
+  reader(env: Env, handle: Handler): Reader;
 }
 
 export async function libraryOf(side: Side, api: 'facade' | 'native'): Promise<Library> {
@@ -115,7 +118,10 @@ function kafkaJSLibrary(kafkaOn: (env: Env) => CompatKafka): Library {
           await consumer.subscribe({ topics, fromBeginning: true });
           if (missingTopic !== undefined) await assert.rejects(consumer.subscribe({ topic: missingTopic }));
           await consumer.run({
-            eachMessage: ({ message }) => handle(String(message.key), String(message.value)),
+            eachMessage: ({ topic, partition, message }) =>
+              handle(String(message.key), String(message.value), () =>
+                consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]),
+              ),
           });
         },
         rewind: (place) => consumer.seek({ ...place, offset: '0' }),
@@ -160,7 +166,13 @@ async function nativeLibrary(side: Side): Promise<Library> {
           consumer.subscribe(topics.concat(missingTopic ?? []));
           // A run that fails is observed as a message that never arrives.
           if (!isRunning)
-            void Promise.allSettled([consumer.run(({ key, value }) => handle(String(key), String(value)))]);
+            void Promise.allSettled([
+              consumer.run(({ topic, partition, offset, key, value }) =>
+                handle(String(key), String(value), () =>
+                  consumer.commit([{ topic, partition, offset: offset + 1 }]),
+                ),
+              ),
+            ]);
           isRunning = true;
         },
         rewind: (place) => consumer.seek(place, 0),

@@ -42,7 +42,12 @@ const RESEND_PAUSE_MS = 100;
 export async function observe(cell: ClientsCell, side: Side, seed: number): Promise<Partial<Observed>> {
   const stopIgnoring = ignoreKilledProcesses();
   const library = await libraryOf(side, cell.api);
-  const site = new Site(seed, await serversOf(side), await keepAliveMsOf(side));
+  const site = new Site(
+    seed,
+    await serversOf(side),
+    await keepAliveMsOf(side),
+    eventOf(cell).hasDefaultFlushing,
+  );
   const { env } = site.sim.host(CLIENT_ID);
   const restore = side.name === PEER ? replaceGlobals(env) : undefined;
   const observed = await site.cluster
@@ -144,13 +149,16 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
     const { repeated, ...others } = deliveryOf(reached, values);
     return cell.event === 'seek' ? others : { repeated, ...others };
   };
-  const reader = library.reader(env, (key, value) => {
+  const reader = library.reader(env, async (key, value, commit) => {
     values.push(value);
     handled.add(key);
-    return sim.advance(key === SLOW_KEY ? SLOW_HANDLER_MS : HANDLER_MS);
+    await sim.advance(key === SLOW_KEY ? SLOW_HANDLER_MS : HANDLER_MS);
+    if (key === event.committedKey) await commit();
   });
-  for (const key of ['first', 'second', 'third']) await site.write(ORDERS, key);
-  const stopTraffic = startTraffic(site, cell, () => site.write(ORDERS, 'traffic'));
+  const write = (place: Place, key: string): Promise<void> =>
+    event.readsTransactions ? site.writeInTransaction(place, key) : site.write(place, key);
+  for (const key of ['first', 'second', 'third']) await write(ORDERS, key);
+  const stopTraffic = startTraffic(site, cell, () => write(ORDERS, 'traffic'));
   void reader.subscribe([ORDERS.topic], event.missingTopic);
   const firstMs = await site.timeUntil(() => handled.has('first'));
   if (event.leaderSettings !== undefined) {
@@ -161,7 +169,7 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
   await sim.advance(WARM_UP_MS);
   if (event.shutsDown) {
     stopTraffic();
-    void site.write(ORDERS, 'last');
+    void write(ORDERS, 'last');
     await site.timeUntil(() => handled.has('last'));
     await sim.advance(HANDLER_MS / 2);
     await event.happen?.(site);
@@ -178,7 +186,7 @@ async function observeConsumer(site: Site, cell: ClientsCell, library: Library):
     event.before?.(reader);
     await event.happen?.(site);
     const key = cell.event === 'seek' ? 'first' : 'next';
-    if (key === 'next') await site.write(event.place ?? ORDERS, key);
+    if (key === 'next') await write(event.place ?? ORDERS, key);
     // A call that fails is observed as a message that never arrives.
     void Promise.allSettled([event.after?.(reader)]);
     return site.timeUntil(() => handled.has(key), event.maxWaitMs);

@@ -1,4 +1,5 @@
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
+import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { APACHE_DURABILITY } from '../../../../src/kafka/config/apache-defaults.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
@@ -31,7 +32,6 @@ const messageValue = (number: number): string => `<message ${number}>`;
 const VALUES = /<message \d+>/g;
 
 const SETTINGS = {
-  ...APACHE_DURABILITY,
   'auto.create.topics.enable': 'false',
   'group.initial.rebalance.delay.ms': '0',
   'log.cleaner.enable': 'false',
@@ -58,8 +58,9 @@ export class Site {
   /** The end of an outage that the application does not wait for. */
   recovery: Promise<void> | undefined;
 
-  constructor(seed: number, servers: Servers, keepAliveMs: number) {
-    this.cluster = new ClusterSimulation(seed, SETTINGS, servers);
+  constructor(seed: number, servers: Servers, keepAliveMs: number, hasDefaultFlushing = false) {
+    const settings = hasDefaultFlushing ? SETTINGS : { ...SETTINGS, ...APACHE_DURABILITY };
+    this.cluster = new ClusterSimulation(seed, settings, servers);
     this.sim = this.cluster.sim;
     this.gateway = new Gateway(this.sim.host(CLIENT_ID).env, keepAliveMs);
     this.cluster.interceptors.push((_request, { apiKey, clientId }, next) => {
@@ -160,6 +161,18 @@ export class Site {
       return true;
     };
     await cluster.until(`${topic} accepts a record`, isWritten, 5 * MAX_WAIT_MS);
+  }
+
+  /** Commits a record in a transaction. Each one has its own producer, so that calls can overlap. */
+  async writeInTransaction(place: Place, key: string): Promise<void> {
+    const number = ++this.lastMessage;
+    const value = messageValue(number);
+    const options = { bootstrapServers: 'broker-1:9092', transactionalId: `upstream-${number}` };
+    const producer = new Producer(this.sim.host('upstream').env, options);
+    await producer.initTransactions();
+    const { offset } = await producer.transaction(() => producer.send({ ...place, key, value }));
+    if (place === ORDERS) this.acknowledged.set(value, offset);
+    await producer.close();
   }
 
   /** The time until a condition holds. */
