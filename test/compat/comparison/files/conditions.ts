@@ -17,6 +17,9 @@ export interface Files {
 /** With this loss, the cluster also has a larger topic with six partitions. */
 export const ON_TIGHT_DISK = "each partition's oldest segment, on a disk that is 60 % full";
 
+/** At this moment, the brokers have their default settings for flushing. */
+export const POWER_FAILURE = 'lost power, with default flushing';
+
 export const LOSSES = {
   nothing: () => [],
   'old segments': ({ segments }) => segments.slice(0, 2).flat(),
@@ -28,6 +31,7 @@ export const LOSSES = {
   'files above an age': ({ old }) => old,
   'files above an age, of an idle partition': ({ old }) => old,
   "the partition's folder": ({ folder }) => [folder],
+  'the log directory': () => ['/kafka'],
 } satisfies Record<string, (files: Files) => readonly string[]>;
 
 export const TOPICS = {
@@ -41,6 +45,10 @@ export const MOMENTS = {
   running: () => undefined,
   stopped: ({ cluster }) => cluster.stop(VICTIM),
   killed: ({ cluster }) => cluster.kill(VICTIM),
+  [POWER_FAILURE]({ cluster }) {
+    cluster.host(VICTIM).crash();
+    cluster.brokers.delete(VICTIM);
+  },
   async 'killed just after retention'({ cluster, topic }) {
     const { tree } = cluster.host(VICTIM).disk;
     await cluster.sim.runUntil(() => tree.stat(`/kafka/${topic}-0/${'0'.repeat(20)}.log`) === undefined);

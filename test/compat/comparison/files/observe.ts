@@ -11,6 +11,7 @@ import {
   LOSSES,
   MOMENTS,
   ON_TIGHT_DISK,
+  POWER_FAILURE,
   REPLICAS,
   SEQUELS,
   TOPICS,
@@ -36,7 +37,6 @@ export type Observed = {
 /** Longer than the intervals of the checkpoints and of the check for deleted files. */
 const ROUND_MS = 5500;
 const SETTINGS = {
-  ...APACHE_DURABILITY,
   'log.initial.task.delay.ms': '0',
   'log.flush.offset.checkpoint.interval.ms': '5000',
   'log.flush.start.offset.checkpoint.interval.ms': '5000',
@@ -44,12 +44,19 @@ const SETTINGS = {
   'log.cleaner.backoff.ms': '5000',
   'log.cleaner.dedupe.buffer.size': '2000000',
   'offsets.topic.num.partitions': '1',
-  // The table shows what follows once an operator has accepted the loss of a log directory.
-  'streamkeeper.allow.missing.logs': 'true',
   // A volume of 2 MB has no reserve by default.
   'streamkeeper.disk.reserve.bytes': '250000',
 };
 const LOSS_WARNING = /missing|lost records|deleted|no such file|ENOENT/;
+
+function settingsOf({ broker, replicas }: FilesCell): Record<string, string> {
+  return {
+    ...SETTINGS,
+    ...(broker !== POWER_FAILURE && APACHE_DURABILITY),
+    // A broker that has lost the only replica starts once an operator has accepted that. Others need no step.
+    ...(replicas === 'one' && { 'streamkeeper.allow.missing.logs': 'true' }),
+  };
+}
 
 function filesOf({ cluster, topic }: Site, id: number): Files {
   const folder = `/kafka/${topic}-0`;
@@ -116,7 +123,7 @@ async function play(site: Site, cell: FilesCell): Promise<Observed> {
 }
 
 export async function observe(cell: FilesCell, side: Side, seed: number): Promise<Observed> {
-  const cluster = new ClusterSimulation(seed, SETTINGS, await serversOf(side));
+  const cluster = new ClusterSimulation(seed, settingsOf(cell), await serversOf(side));
   const restore = ignoreKilledProcesses();
   return cluster.run(0, () => play(new Site(cluster, TOPICS[cell.topic].name), cell)).finally(restore);
 }
