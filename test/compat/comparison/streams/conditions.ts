@@ -9,7 +9,7 @@ export const conditions = {
   partitions: ['one', 'three', 'three with an empty one', 'three with a quiet one'],
   arrival: ['backlog', 'long backlog', 'live', 'burst', 'open transaction', 'lagging transactions'],
   timestamps: ['ordered', 'ordered, extracted', 'unordered', 'unordered, extracted'],
-  guarantee: ['at least once', 'exactly once'],
+  guarantee: ['at least once', 'exactly once', 'default'],
 } as const;
 
 export type StreamsCell = { readonly [Name in keyof typeof conditions]: (typeof conditions)[Name][number] };

@@ -130,7 +130,7 @@ async function runInstance(
   const app = new library.Streams(host.env, built, {
     ...CONNECTION,
     applicationId: 'app',
-    exactlyOnce: cell.guarantee === 'exactly once',
+    exactlyOnce: cell.guarantee === 'default' ? undefined : cell.guarantee === 'exactly once',
     cacheEntries: shape.operator.isUncached === true ? 0 : undefined,
   });
   const running = app.run();
