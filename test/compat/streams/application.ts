@@ -148,8 +148,16 @@ export class Application {
 
   /** Advances each task's stream time, so that the outer join emits the records without a match. */
   private async closeWindows(): Promise<void> {
-    const last = { key: 'last', value: '', timestamp: this.startMs + 2 * HOUR_MS };
-    await this.producer.sendMany(this.partitionsOf('left').map((partition) => ({ ...partition, ...last })));
+    const timestamp = this.startMs + 2 * HOUR_MS;
+    // One key in several partitions would stop the application.
+    await this.producer.sendMany(
+      this.partitionsOf('left').map((place) => ({
+        ...place,
+        key: `last${place.partition}`,
+        value: '',
+        timestamp,
+      })),
+    );
     this.areWindowsClosed = true;
     await this.committed(['left'], this.fed + PARTITIONS);
   }
