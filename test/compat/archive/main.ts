@@ -102,12 +102,16 @@ async function checkThreeHosts(first: Host, second: Host, third: Host): Promise<
   }
 }
 
-/** A reader who only adds the hosts and the ids to the samples. */
+/** A reader who only adds the hosts and the ids to the samples. A broker advertises its host's name, as Apache's does. */
 async function checkSamples(members: readonly Host[]): Promise<void> {
   const servers = members.map(({ address }, at) => `server.${at + 1}=${address}:2888:3888`).join('\n');
   const connect = members.map(({ address }) => `${address}:2181`).join();
+  const names = members.map(({ address }, at) => `${address} node${at + 1}`).join('\n');
   for (const [at, host] of members.entries())
-    await host.bash(`mkdir -p ~/kafka ~/streamkeeper-data/zookeeper ~/streamkeeper-data/kafka-logs
+    await host.bash(`echo node${at + 1} > /proc/sys/kernel/hostname
+      echo '127.0.0.1 localhost\n${names}' > ~/hosts
+      mount --bind ~/hosts /etc/hosts
+      mkdir -p ~/kafka ~/streamkeeper-data/zookeeper ~/streamkeeper-data/kafka-logs
       tar -xzf ${TOP}.tgz -C ~/kafka --strip-components=1
       cd ~/kafka
       cp conf/zoo_sample.cfg conf/zoo.cfg
