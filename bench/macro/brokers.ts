@@ -5,7 +5,7 @@ import { Daemon } from '../../tools/peers/process.ts';
 import { startApache, startOurs, type Target } from '../../tools/peers/targets.ts';
 import { Workspace } from '../../tools/workspace.ts';
 import { Bed, type Defer, Shared } from './bed.ts';
-import { FLOOR, killedLater, type Make, NEW_APACHE, startEach } from './makes.ts';
+import { FLOOR, killedLater, type Make, startEach } from './makes.ts';
 import type { Job, Side } from './turns.ts';
 
 /** A listener of SSL, and what its clients need. */
@@ -24,13 +24,24 @@ export interface Brokers extends Side {
   readonly zookeeper?: string;
   /** Records are produced and consumed there; topics are still created at `bootstrap`. */
   readonly tls?: TlsListener;
+  /** Settings of each topic that a load creates. */
+  readonly topicConfig?: Readonly<Record<string, string>>;
 }
+
+/** Apache's default for `flush.messages`. */
+export const NEVER = '9223372036854775807';
+/** For the tables that are not about durability, so that both implementations do the same work. */
+export const UNSYNCED = { 'log.flush.interval.messages': NEVER };
 
 /**
  * Deleted topics free their disk space soon, so that one load's writeback does not slow the next. Not
  * immediately: Apache's broker polls at this interval even when nothing is deleted.
  */
-export const brokerConfig = { 'log.segment.delete.delay.ms': '100', 'log.initial.task.delay.ms': '0' };
+export const brokerConfig = {
+  ...UNSYNCED,
+  'log.segment.delete.delay.ms': '100',
+  'log.initial.task.delay.ms': '0',
+};
 
 export const newDirectory = ({ workspace }: Job): string => mkdtempSync(join(workspace.path, 'server-'));
 
@@ -39,10 +50,11 @@ export function startSingle(
   { kind, toolbox }: Pick<Make, 'kind' | 'toolbox'>,
   job: Job,
   config: Readonly<Record<string, string>> = {},
+  env: Readonly<Record<string, string>> = {},
 ): Promise<Target> {
   const overrides = { ...brokerConfig, ...config };
-  if (kind === 'apache') return startApache(toolbox, job.workspace, overrides);
-  return startOurs(toolbox, { data: join(newDirectory(job), 'data'), overrides });
+  if (kind === 'apache') return startApache(toolbox, job.workspace, overrides, env);
+  return startOurs(toolbox, { data: join(newDirectory(job), 'data'), overrides, env });
 }
 
 /** Starts brokers of the newest Apache Kafka, of which the first is also the controller. */
@@ -58,16 +70,6 @@ export async function startKraft(
   // The heap is Apache's default, which the brokers of 3.9 have too.
   const options = { brokers, heap: '1g', config: { ...brokerConfig, ...config } };
   return killedLater(defer, await ApacheKraft.start(job.toolbox, workspace, options));
-}
-
-/** The sides of a bed, and so many brokers of the newest Apache Kafka. */
-export function withKraft(bed: Shared<readonly Brokers[]>, brokers: 1 | 3): Bed<Brokers> {
-  return new Bed<Brokers>(async (job, defer) => {
-    const sides = await bed.get(job);
-    const minIsr = { 'min.insync.replicas': brokers === 1 ? '1' : '2' };
-    const { bootstrap, pids } = await startKraft(job, defer, brokers, minIsr);
-    return [...sides, { name: NEW_APACHE, bootstrap, pids }];
-  });
 }
 
 /** Starts a Node program that prints its brokers as `streamkeeper start` does. */
@@ -90,14 +92,6 @@ export const singles = new Bed<Brokers>(async (job, defer) => {
     { name: FLOOR, ...(await startProgram(job, defer, floor)) },
   ];
 });
-
-/** A single server of each implementation with two log directories, with which Streamkeeper writes as in a cluster. */
-export const twoDirectories = new Bed<Brokers>((job, defer) =>
-  startEach(job, async (make) => {
-    const config = { 'log.dirs': `${newDirectory(job)},${newDirectory(job)}` };
-    return killedLater(defer, await startSingle(make, job, config));
-  }),
-);
 
 /** The broker on which clients, stream processors and Connect workers are compared. */
 export const ourBroker = new Shared<Target>(async (job, defer) =>

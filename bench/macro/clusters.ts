@@ -19,7 +19,7 @@ export interface Cluster extends Brokers {
 const perBroker = (brokers: Brokers): number => residentMegabytes(brokers) / brokers.pids.length;
 
 /** Three brokers of each implementation, on three of its ZooKeeper servers. Topics have three replicas. */
-export const clusterBed = new Bed<Cluster>((job, defer) =>
+const clusterBed = new Bed<Cluster>((job, defer) =>
   startEach(job, async (make) => {
     const trio = [make.kind, make.kind, make.kind];
     const cluster = killedLater(
@@ -32,14 +32,8 @@ export const clusterBed = new Bed<Cluster>((job, defer) =>
   }),
 );
 
-export const clusterProduce = produce(`${PREFIX} produce 1 KB`, {
-  records: 40_000,
-  partitions: 6,
-  plan: FIRST_PRODUCE,
-});
-
 const clusterSteps = clusterBed.steps(
-  clusterProduce,
+  produce(`${PREFIX} produce 1 KB`, { records: 40_000, partitions: 6, plan: FIRST_PRODUCE }),
   // Most of the work is the followers' fetches.
   produceJson(`${PREFIX} produce to 200 partitions`, 200, 10_000, ['batch.size=1024']),
   endToEnd(`${PREFIX} end to end`, 200),
@@ -50,11 +44,8 @@ const clusterSteps = clusterBed.steps(
   ),
 );
 
-const steps = [...clusterSteps, ...ensembleSteps];
-
 export const clusters = compared({
   marker: 'clusters',
   ...withApache,
-  steps,
-  rows: steps.flatMap(({ figures }) => figures).filter((figure) => figure !== clusterProduce.figures[0]),
+  steps: [...clusterSteps, ...ensembleSteps],
 });

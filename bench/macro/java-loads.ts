@@ -1,5 +1,4 @@
 /** Loads from Apache's Java clients. */
-import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
 import type { Brokers } from './brokers.ts';
 import { fillTopic } from './light-loads.ts';
@@ -57,7 +56,8 @@ function javaLoad<F extends readonly Figure[]>(
         ? fillTopic(job, brokers, sized(job, (load.records * 4) / 3))
         : createTopic(brokers, load.partitions ?? 1));
       return {
-        turn: () => javaTurn(job, brokers, [kind, topic], load),
+        turn: (share = 1) =>
+          javaTurn(job, brokers, [kind, topic], { ...load, records: Math.ceil(load.records * share) }),
         end: () => deleteTopic(brokers, topic),
       };
     },
@@ -82,31 +82,4 @@ export function consume(name: string, load: Pick<JavaLoad, 'records' | 'plan'>):
 export function endToEnd(name: string, records: number): Load<Brokers> {
   const figures = ['median', 'p99'].map((part) => ({ name: `${name}, ${part}`, unit: 'ms' }));
   return javaLoad('latency', figures, { records, recordBytes: 100 });
-}
-
-/** Each turn runs the class of `kafka-consumer-perf-test.sh` in a new JVM. */
-export function consumeCold(figure: Figure, full: number): Load<Brokers> {
-  return {
-    figures: [figure],
-    plan: { warmUps: 1, turns: 7 },
-    async prepare(brokers, job) {
-      const { toolbox } = job;
-      const records = sized(job, full);
-      const topic = await fillTopic(job, brokers, records);
-      const args = ['--bootstrap-server', brokers.bootstrap, '--topic', topic, '--messages', `${records}`];
-      const turn = async (): Promise<number[]> => {
-        const tool = 'org.apache.kafka.tools.ConsumerPerformance';
-        const { stdout } = await toolbox.javaLoad(await toolbox.apache(), tool, [
-          ...args,
-          '--timeout',
-          '60000',
-        ]);
-        // start, end, MiB, MiB/s, records, records/s, rebalance ms, fetch ms, fetch MiB/s, fetch records/s
-        const fields = (stdout.trim().split('\n').at(-1) ?? '').split(',').map(Number);
-        assert.ok((fields[4] ?? 0) >= records, stdout);
-        return [((fields[8] ?? Number.NaN) * 2 ** 20) / 1e6];
-      };
-      return { turn, end: () => deleteTopic(brokers, topic) };
-    },
-  };
 }

@@ -4,8 +4,6 @@ import type { Brokers } from './brokers.ts';
 import { withIdleConnection } from './idle-connection.ts';
 import type { Consumed } from './light/consume.ts';
 import type { Produced, ProduceLoad } from './light/produce.ts';
-import { NEW_APACHE } from './makes.ts';
-import { untilServed } from './probes.ts';
 import { Tool } from './program.ts';
 import { createTopic, deleteTopic } from './topics.ts';
 import { type Job, type Load, sized } from './turns.ts';
@@ -33,8 +31,6 @@ async function light<T>(
 /** Creates a topic of six partitions with at least so many records of 1 KB. */
 export async function fillTopic(job: Job, brokers: Brokers, records: number): Promise<string> {
   const topic = await createTopic(brokers, 6);
-  // A KRaft broker names itself as leader before it has created the logs.
-  if (brokers.name === NEW_APACHE) await untilServed(Number(brokers.bootstrap.split(':').at(-1)), topic);
   await light(job, brokers, ['produce', topic], recordsOf(records));
   return topic;
 }

@@ -5,7 +5,6 @@ import { parseArgs } from 'node:util';
 import { SOFTWARE_VERSION } from '../../src/base/software-version.ts';
 import { Missing, Toolbox } from '../../tools/peers/toolbox.ts';
 import { Workspace } from '../../tools/workspace.ts';
-import { commonLoads } from './applications/measure-common.ts';
 import { steady } from './applications/measure-steady.ts';
 import { stopShared } from './bed.ts';
 import { clientLoads } from './client-loads.ts';
@@ -13,8 +12,8 @@ import { clients } from './clients.ts';
 import { clusters } from './clusters.ts';
 import { connect } from './connect/measure-connect.ts';
 import { curves } from './curves/measure-curves.ts';
+import { durability } from './durability/measure-durability.ts';
 import { handlers } from './handlers.ts';
-import { headline } from './headline.ts';
 import { image } from './image.ts';
 import { cleanUpOnSignal } from './interruption.ts';
 import { latency } from './latency/measure-latency.ts';
@@ -22,13 +21,14 @@ import { OtherServers } from './makes.ts';
 import { metrics } from './metrics-cost.ts';
 import { nodeExecutable, rerunOn } from './node-versions.ts';
 import { Tool } from './program.ts';
-import { withLatencyRows } from './readme-rows.ts';
+import { README_SOURCES, readmeTable } from './readme-rows.ts';
 import { replayedRequests, requests } from './requests/measure-requests.ts';
 import { openResults } from './results.ts';
 import type { Section } from './section.ts';
 import { shares } from './share-groups.ts';
 import { single } from './single.ts';
 import { stalls } from './stalls/measure-stalls.ts';
+import { startUp } from './startup.ts';
 import { largeState, streams } from './streams/measure-streams.ts';
 import { putTable } from './table.ts';
 import { testKit } from './testkit/measure-testkit.ts';
@@ -36,34 +36,37 @@ import { threeHosts } from './three-hosts.ts';
 import type { Job } from './turns.ts';
 
 const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--quick] [--only TEXT[,TEXT...]] [--baseline DIR]
-                        [--node VERSION] [--with-node-20] [--no-apache] [--resume FILE] [--write]
+                        [--node VERSION] [--no-apache] [--resume FILE] [--write]
   --curves    how both implementations scale with partitions, connections, groups and znodes
   --stalls    how long a large operation on a Streamkeeper server delays other clients; only the import needs Java
   --rounds    measured turns of each load (default 3 to 15, depending on the load)
   --quick     small loads, one turn: checks that the benchmarks work; the figures are not meaningful
-  --only      benchmarks whose names contain one of these texts, or whole tables: headline, clients, orders, handlers, streams,
-              lmdb, connect, testkit, common, hosts, latency, requests, replayed, steady, servers (headline and all of the following),
-              servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
-              runs only if it is selected
+  --only      benchmarks whose names contain one of these texts, such as "slow fsync: 1 KB", or whole tables: startup,
+              durability, latency, clients, orders, handlers, streams, lmdb, connect, testkit, hosts, requests, replayed, steady,
+              servers (all of the following), servers:single, servers:clusters, servers:shares, servers:metrics; and image,
+              which needs root and runs only if it is selected
   --baseline  another built checkout, whose servers and streams take the same turns as Apache's; its figures are only printed;
               not with --curves or --stalls
   --node      runs the servers, and all other Node programs, on this version of npm's package node, such as 26
-  --with-node-20  the servers, and those of --baseline, also take turns on Node 20; the tables headline and latency
-              show their figures, and need them for --write
-  --no-apache omits Apache's servers; only for the tables hosts and latency, and not with --write
+  --no-apache omits Apache's servers; only for the tables durability, hosts and latency, and not with --write
   --resume    takes the paired turns that an earlier run has saved in .cache/bench, and measures only the other loads
   --write     writes each completely measured table that docs/reference/benchmarks.md or docs/internals/measurements.md
-              has, with its plots, and the headline figures to README.md; not with --quick`;
+              has, with its plots; and the table of README.md, once startup, durability and latency are of this version
+              and machine; not with --quick`;
 
 const BENCHMARKS = 'docs/reference/benchmarks.md';
+const MEASUREMENTS = 'docs/internals/measurements.md';
 const PRODUCT = `Streamkeeper ${SOFTWARE_VERSION}`;
 const MACHINE = `${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
-/** In running order: `clusters` and `single` use the servers of `headline`. */
-const serverTables = [headline, clusters, single, shares, metrics];
+const MEASURED = `${PRODUCT} on ${MACHINE}`;
+
+const serverTables = [clusters, single, shares, metrics];
+/** In running order: `single` shares its starts with `startUp`, and needs a warm client for them. */
 const tables = [
   ...serverTables,
-  commonLoads,
+  startUp,
+  durability,
   threeHosts,
   latency,
   requests,
@@ -84,13 +87,13 @@ function baselineIn(directory: string): Toolbox {
   const root = resolve(process.env.INIT_CWD ?? '.', directory);
   if (!existsSync(join(root, 'dist/bundle')))
     throw new Error(`--baseline ${directory} is not a built checkout: run \`npm ci\` there`);
-  return new OtherServers(root, process.execPath);
+  return new OtherServers(root);
 }
 
 function matches(name: string, text: string): boolean {
   const named = [
     // `connect` is not searched for as a text, because other benchmarks have "connection" in their names.
-    ...[headline, commonLoads, threeHosts, latency, requests, connect, testKit, clientLoads].filter(
+    ...[startUp, durability, threeHosts, latency, requests, connect, testKit, clientLoads].filter(
       ({ marker }) => text === marker,
     ),
     ...serverTables.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`),
@@ -107,20 +110,37 @@ function roundsOf(text: string | undefined): number | undefined {
 
 /** The tables that the manual has, by page. The others are only printed. */
 const PAGES = new Map<string, readonly Section[]>([
-  [BENCHMARKS, [headline, commonLoads, threeHosts, latency]],
-  ['docs/internals/measurements.md', [single, clusters, shares, ...steady, stalls, curves]],
+  [BENCHMARKS, [startUp, durability, latency]],
+  [MEASUREMENTS, [single, clusters, threeHosts, shares, ...steady, stalls, curves]],
 ]);
 
 function pageOf(section: Section): string | undefined {
   return [...PAGES].find(([, sections]) => sections.includes(section))?.[0];
 }
 
-async function measure(section: Section, job: Job, isWritten: boolean): Promise<void> {
-  const { text, pictures = {}, readme, baseline } = await section.measure(job);
-  const caption =
+async function captionOf(section: Section, job: Job): Promise<string> {
+  const sides =
     section.peers === undefined || !job.hasApache
-      ? `${PRODUCT} on ${MACHINE}.`
-      : `${section.peers} vs. ${PRODUCT} on ${MACHINE}, Java ${await job.toolbox.javaVersion()}.`;
+      ? `${MEASURED}.`
+      : `${section.peers} vs. ${MEASURED}, Java ${await job.toolbox.javaVersion()}.`;
+  const unsynced = pageOf(section) === MEASUREMENTS ? 'Brokers are unsynced.' : undefined;
+  return [sides, section.conditions?.(job) ?? unsynced ?? []].flat().join(' ');
+}
+
+function put(file: string, marker: string, text: string): void {
+  writeFileSync(file, putTable(readFileSync(file, 'utf8'), marker, text));
+}
+
+function writeReadme(root: string): void {
+  const table = readmeTable(readFileSync(join(root, BENCHMARKS), 'utf8'), MEASURED);
+  if (table === undefined)
+    console.log(`README.md is written once ${README_SOURCES.join(', ')} are all of ${MEASURED}.`);
+  else put(join(root, 'README.md'), 'headline', table);
+}
+
+async function measure(section: Section, job: Job, isWritten: boolean): Promise<void> {
+  const caption = await captionOf(section, job);
+  const { text, pictures = {}, baseline } = await section.measure(job);
   console.log(`\n${[caption, text, baseline ?? []].flat().join('\n\n')}\n`);
   if (job.baseline !== undefined && baseline === undefined)
     console.warn(`--baseline has no effect on these rows of the table ${section.marker}.`);
@@ -132,13 +152,8 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, picture);
   }
-  const put = (file: string, table: string): void =>
-    writeFileSync(file, putTable(readFileSync(file, 'utf8'), section.marker, table));
-  put(page, `${caption}\n\n${text}`);
-  const readmeFile = join(job.toolbox.root, 'README.md');
-  if (readme !== undefined) put(readmeFile, `${caption}\n\n${readme}`);
-  const benchmarks = readFileSync(join(job.toolbox.root, BENCHMARKS), 'utf8');
-  writeFileSync(readmeFile, withLatencyRows(readFileSync(readmeFile, 'utf8'), benchmarks));
+  put(page, section.marker, `${caption}\n\n${text}`);
+  if (name === BENCHMARKS) writeReadme(job.toolbox.root);
 }
 
 /** Measures one section after the other, and resolves to the markers of those that failed. */
@@ -174,7 +189,6 @@ async function main(): Promise<number> {
       only: { type: 'string' },
       baseline: { type: 'string' },
       node: { type: 'string' },
-      'with-node-20': { type: 'boolean', default: false },
       'no-apache': { type: 'boolean', default: false },
       resume: { type: 'string' },
       write: { type: 'boolean', default: false },
@@ -205,22 +219,20 @@ async function main(): Promise<number> {
       '--write needs complete tables of the manual at full load: omit --quick, and give --only table names',
     );
   const hasApache = !values['no-apache'];
-  if (!hasApache && (values.write || sections.some((section) => ![threeHosts, latency].includes(section))))
-    throw new Error('--no-apache needs --only with rows of hosts or latency, and does not work with --write');
-  const showsNode20 = (section: Section): boolean => [headline, latency].includes(section);
-  if (values['with-node-20'] && !sections.some(showsNode20))
-    throw new Error('--with-node-20 needs rows of the tables headline or latency');
-  if (!values['with-node-20'] && written.some(showsNode20))
-    throw new Error('--write needs --with-node-20 for the tables headline and latency');
+  if (
+    !hasApache &&
+    (values.write || sections.some((section) => ![durability, threeHosts, latency].includes(section)))
+  )
+    throw new Error(
+      '--no-apache needs --only with rows of durability, hosts or latency, and does not work with --write',
+    );
   const toolbox = new Toolbox();
   const node = await nodeExecutable(toolbox, values.node ?? process.versions.node);
   if (node !== process.execPath) return rerunOn(node);
-  const node20 = values['with-node-20'] ? await nodeExecutable(toolbox, '20') : undefined;
   const conditions = {
     product: PRODUCT,
     machine: MACHINE,
     baseline: baseline?.root,
-    node20,
     hasApache,
     rounds,
     quick,
@@ -240,7 +252,7 @@ async function main(): Promise<number> {
   const workspace = new Workspace();
   cleanUpOnSignal();
   try {
-    const job = { toolbox, baseline, node20, hasApache, workspace, rounds, quick, chosen, ...results };
+    const job = { toolbox, baseline, hasApache, workspace, rounds, quick, chosen, ...results };
     const failed = await measureAll(sections, job, written);
     if (failed.length > 0) console.error(`Failed tables: ${failed.join(', ')}`);
     return failed.length > 0 ? 1 : 0;

@@ -9,8 +9,6 @@ export const APACHE = 'Apache';
 export const NEW_APACHE = `Apache ${versions.newKafka}`;
 export const OURS = 'Streamkeeper';
 export const BASELINE = 'baseline';
-export const OURS_ON_20 = 'Streamkeeper on Node 20';
-export const BASELINE_ON_20 = 'baseline on Node 20';
 export const FLOOR = 'floor';
 
 /** Of their lines in plots. */
@@ -28,27 +26,21 @@ export interface Make extends Side {
   readonly toolbox: Toolbox;
 }
 
-/** Runs the servers of another checkout, or on another Node. */
+/** Runs the servers of another checkout. */
 export class OtherServers extends Toolbox {
   override readonly root: string;
-  override readonly serverNode: string;
 
-  constructor(root: string, serverNode: string) {
+  constructor(root: string) {
     super();
     this.root = root;
-    this.serverNode = serverNode;
   }
 }
 
 /** Apache is last, because its JVMs still compile for a while after their start. */
-export function makesOf({ toolbox, baseline, node20, hasApache }: Job): Make[] {
-  const ours = (name: string, checkout: Toolbox | undefined, node: string | undefined): Make[] =>
-    checkout && node ? [{ name, kind: 'ours', toolbox: new OtherServers(checkout.root, node) }] : [];
+export function makesOf({ toolbox, baseline, hasApache }: Job): Make[] {
   return [
     { name: OURS, kind: 'ours', toolbox },
-    ...ours(BASELINE, baseline, process.execPath),
-    ...ours(OURS_ON_20, toolbox, node20),
-    ...ours(BASELINE_ON_20, baseline, node20),
+    ...(baseline ? [{ name: BASELINE, kind: 'ours', toolbox: baseline } as const] : []),
     ...(hasApache ? [{ name: APACHE, kind: 'apache', toolbox } as const] : []),
   ];
 }

@@ -1,4 +1,4 @@
-import { format, formatRatio, quantile } from './table.ts';
+import { format } from './table.ts';
 
 interface Line {
   readonly name: string;
@@ -69,44 +69,6 @@ export function plot(
       text((WIDTH + BOX.left - BOX.right) / 2, HEIGHT - 8, of, ' text-anchor="middle"'),
     ],
   );
-}
-
-export interface BarGroup {
-  readonly title: string;
-  readonly bars: readonly { readonly label: string; readonly ratios: readonly number[] }[];
-}
-
-const BARS = { width: 600, left: 230, right: 44, row: 22 };
-
-/** Median ratios as bars with whiskers for the quartiles. Each group has its own scale, with a line at 1. */
-export function barChart(title: string, groups: readonly BarGroup[]): string {
-  const { width, left, right, row } = BARS;
-  const parts: string[] = [];
-  let y = 0;
-  for (const { title, bars } of groups) {
-    const top = Math.max(1, ...bars.map(({ ratios }) => quantile(ratios, 0.75)));
-    const xOf = (ratio: number): number => Math.round(left + (ratio / top) * (width - left - right));
-    y += row;
-    parts.push(text(8, y, title, ' font-size="12" font-weight="bold"'));
-    const firstY = y + 8;
-    for (const { label, ratios } of bars) {
-      y += row;
-      const [low, middle, high] = [quantile(ratios, 0.25), quantile(ratios, 0.5), quantile(ratios, 0.75)];
-      parts.push(
-        text(left - 8, y + 4, label, ' text-anchor="end"'),
-        `<path d="M${left} ${y}H${xOf(middle)}" stroke="#3b82f6" stroke-opacity=".6" stroke-width="14"/>`,
-        `<path d="M${xOf(low)} ${y - 5}v10m0-5H${xOf(high)}m0-5v10" stroke="#ea580c" stroke-width="2"/>`,
-        text(Math.max(xOf(high), xOf(1)) + 6, y + 4, formatRatio(middle), ' font-weight="bold"'),
-      );
-    }
-    y += row;
-    parts.push(
-      `<path d="M${xOf(1)} ${firstY}V${y - 8}" stroke="#888" stroke-dasharray="3"/>`,
-      text(xOf(1), y + 4, '1', ' text-anchor="middle"'),
-    );
-  }
-  parts.push(text(8, y + row, 'Bars are medians of paired turns, and whiskers are quartiles.'));
-  return svg(title, [width, y + row + 10], parts);
 }
 
 /** A few round numbers at equal distances, from 0 to at most `end`. */

@@ -1,61 +1,86 @@
+/** The README's table, which repeats figures of the page of benchmarks. */
 import { versions } from '../../tools/peers/toolbox.ts';
+import { APACHE, NEW_APACHE, OURS } from './makes.ts';
+import { formatRatio, markdown, tableIn } from './table.ts';
 
-const RESTART_LABEL = 'Longest delay of a record, while one of three brokers restarts';
-const WORST_LABEL = 'p99 latency with three brokers, in the case with the worst ratio';
-/** A row of the latency table. Its times are pairs: Apache's, then Streamkeeper's. The last two are of Node 20. */
-const LATENCY_ROW =
-  /^\| ([^|]+) \| \S+ \/ \S+ \| (\S+ \/ \S+) \| (\S+ \/ \S+) \| \S+ \/ \S+ \| ([\d.][^|]*) \| ([\d.][^|]*) \| (\S+) \| (\S+) \| (\d+) \|$/gm;
+/** The markers of the tables that it repeats. */
+export const README_SOURCES = ['startup', 'durability', 'latency'] as const;
 
-interface Latency {
-  /** Apache's time, then Streamkeeper's, with a slash between them. */
-  readonly times: string;
-  /** The median, followed by its quartiles if there are several turns. */
-  readonly ratio: string;
-  readonly onNode20: string;
-  readonly turns: string;
+/** The cells of a row, by the heads of their columns. */
+type Row = Readonly<Record<string, string | undefined>>;
+
+/** The rows of all tables in a text. */
+function rowsIn(text: string): Row[] {
+  const cellsOf = (line: string): string[] => line.slice(2, -2).split(' | ');
+  return (text.match(/(?:^\|.*\n)+/gm) ?? []).flatMap((table) => {
+    const [head = [], , ...rows] = table.trim().split('\n').map(cellsOf);
+    return rows.map((cells) => Object.fromEntries(head.map((column, at) => [column, cells[at]])));
+  });
 }
 
-function ratioCell({ ratio, turns }: Latency): string {
-  const [, median = ratio, lower, upper] = /^(\S+) \((\S+) to (\S+)\)$/.exec(ratio) ?? [];
+function find(rows: readonly Row[], column: string, name: string): Row {
+  const row = rows.find((each) => each[column] === name);
+  if (row === undefined) throw new Error(`the benchmarks have no row "${name}" under "${column}"`);
+  return row;
+}
+
+const numberOf = (cell = ''): number => Number.parseFloat(cell.replaceAll(',', ''));
+
+function ratioCell(cell = ''): string {
+  const [, median = cell, lower, upper] = /^(\S+) \((\S+) to (\S+)\)$/.exec(cell) ?? [];
   const isUnclear = Number(lower) <= 1 && Number(upper) >= 1;
-  return isUnclear ? `${median} (the quartiles of ${turns} turns, ${lower} to ${upper}, include 1)` : median;
+  return isUnclear ? `${median} (the quartiles, ${lower} to ${upper}, include 1)` : median;
 }
 
-function rowOf(label: string, latency: Latency): string {
-  const { times, onNode20 } = latency;
-  const [apache, ours] = times.split(' / ');
-  return `| ${label} | ${apache} ms (${versions.kafka}) | ${ours} ms | ${ratioCell(latency)} | ${onNode20} ms |\n`;
+/** Compares with the Apache that needs less. */
+function startRow(label: string, row: Row): string[] {
+  const [old, kraft] = [row[`${APACHE} ${versions.kafka}`], row[NEW_APACHE]];
+  const [apache, version] =
+    numberOf(kraft) < numberOf(old) ? [kraft, versions.newKafka] : [old, versions.kafka];
+  const ratio = formatRatio(numberOf(row[OURS]) / numberOf(apache));
+  return [label, `${apache} ${row.unit} (${version})`, `${row[OURS]} ${row.unit}`, ratio];
 }
 
-/** Ends the README's table with two rows of the latency table: the restart, and the highest ratio to Apache's p99. */
-export function withLatencyRows(readme: string, benchmarks: string): string {
-  const rows = [...benchmarks.matchAll(LATENCY_ROW)].map(
-    ([
-      ,
-      name = '',
-      p99 = '',
-      maximum = '',
-      p99Ratio = '',
-      maximumRatio = '',
-      p99On20 = '',
-      maximumOn20 = '',
-      turns = '',
-    ]) => ({
-      name,
-      p99: { times: p99, ratio: p99Ratio, onNode20: p99On20, turns },
-      maximum: { times: maximum, ratio: maximumRatio, onNode20: maximumOn20, turns },
-    }),
-  );
-  const restart = rows.find(({ name }) => name === 'a broker restarts (Java)');
-  if (restart === undefined)
-    throw new Error(
-      'the latency table has no restart row: run `npm run bench -- --only latency --with-node-20 --write`',
-    );
-  const worst = rows.reduce((highest, row) =>
-    Number.parseFloat(row.p99.ratio) > Number.parseFloat(highest.p99.ratio) ? row : highest,
-  );
-  return readme.replace(
-    new RegExp(`^(?:\\| (?:${RESTART_LABEL}|${WORST_LABEL}).*\n)*<!-- end -->`, 'm'),
-    `${rowOf(RESTART_LABEL, restart.maximum)}${rowOf(`${WORST_LABEL}: ${worst.name}`, worst.p99)}<!-- end -->`,
-  );
+function rateRow(label: string, row: Row): string[] {
+  return [label, `${row[APACHE]} ${row.unit}`, `${row[OURS]} ${row.unit}`, ratioCell(row['rate / Apache'])];
+}
+
+function latencyRow(label: string, row: Row, column: 'p99' | 'maximum'): string[] {
+  const times = (row[column] ?? '').split(' / ').map((time) => `${time} ms`);
+  return [label, ...times, ratioCell(row[`${column}, × Apache`])];
+}
+
+/**
+ * The caption and the table. Undefined until the captions of all its sources contain `measured`, which names a
+ * version and a machine.
+ */
+export function readmeTable(benchmarks: string, measured: string): string | undefined {
+  const texts = README_SOURCES.map((marker) => tableIn(benchmarks, marker));
+  if (!texts.every((text) => text.includes(measured))) return undefined;
+  const [starts = [], rates = [], delays = []] = texts.map(rowsIn);
+  const produce = 'one broker: 1 KB records';
+  const p99Ratio = (row: Row): number => numberOf(row['p99, × Apache']);
+  const worst = delays.reduce((highest, row) => (p99Ratio(row) > p99Ratio(highest) ? row : highest));
+  const rows = [
+    startRow('Start to ready, after the first start', find(starts, 'measure', 'start to ready')),
+    startRow('Idle memory', find(starts, 'measure', 'memory idle')),
+    rateRow(
+      "Produce 1 KB records, both synced (Streamkeeper's default)",
+      find(rates, 'both synced', produce),
+    ),
+    rateRow("Produce 1 KB records, both unsynced (Apache's default)", find(rates, 'both unsynced', produce)),
+    rateRow('Consume 1 KB records from files', find(rates, 'both synced', 'one broker: consume from files')),
+    latencyRow(
+      'Longest delay of a record, while one of three brokers restarts',
+      find(delays, 'during', 'a broker restarts (Java)'),
+      'maximum',
+    ),
+    latencyRow(
+      `p99 latency with three brokers, in the case with the worst ratio: ${worst.during}`,
+      worst,
+      'p99',
+    ),
+  ];
+  const [caption] = /^Apache .* on this disk\./m.exec(tableIn(benchmarks, 'durability')) ?? [];
+  return `${caption}\n\n${markdown(['Measure', APACHE, OURS, 'Ratio'], rows)}`;
 }

@@ -1,6 +1,6 @@
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import type { Shared, Step } from './bed.ts';
-import { APACHE, BASELINE, BASELINE_ON_20, OURS, OURS_ON_20 } from './makes.ts';
+import { APACHE, BASELINE, OURS } from './makes.ts';
 import { type Columns, comparison, type Figure } from './table.ts';
 import type { Job } from './turns.ts';
 
@@ -8,8 +8,6 @@ export interface Report {
   readonly text: string;
   /** SVG by path from the page. */
   readonly pictures?: Readonly<Record<string, string>>;
-  /** A summary for the markers of the same name in the README. */
-  readonly readme?: string;
   /** The figures of `--baseline`, which are printed but never written to the page. */
   readonly baseline?: string | undefined;
 }
@@ -23,6 +21,8 @@ export interface Section {
   readonly peers?: string;
   /** Servers that an earlier section leaves running for this one. */
   readonly beds?: readonly Shared<unknown>[];
+  /** Ends the caption, and is called before the measurement. */
+  conditions?(job: Job): string;
   /** Downloads what it needs, before anything is measured. */
   install?(toolbox: Toolbox): Promise<unknown>;
   measure(job: Job): Promise<Report>;
@@ -56,10 +56,8 @@ export function compared(section: Compared): Section {
   };
 }
 
-export function baselineTable({ samples, node20 }: Job, figures: readonly Figure[]): string | undefined {
+export function baselineTable({ samples }: Job, figures: readonly Figure[]): string | undefined {
   const measured = figures.filter((figure) => samples.of(figure, BASELINE).length > 0);
   if (measured.length === 0) return undefined;
-  const ratios: [string, string][] = [[OURS, BASELINE]];
-  if (node20 !== undefined) ratios.push([OURS_ON_20, BASELINE_ON_20]);
-  return comparison(samples, measured, { sides: ratios.flatMap((pair) => pair.toReversed()), ratios });
+  return comparison(samples, measured, { sides: [BASELINE, OURS], ratios: [[OURS, BASELINE]] });
 }

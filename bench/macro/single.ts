@@ -9,15 +9,11 @@ import { FIRST_PRODUCE, ONCE, simpleLoad, THOROUGH } from './turns.ts';
 import { residentMegabytes } from './usage.ts';
 import { zookeeperLoads } from './zookeeper-loads.ts';
 
-export const consumeLarge = consume('consume 1 KB', { records: 300_000, plan: THOROUGH });
-export const produceLarge = produce('produce 1 KB', { records: 60_000, plan: FIRST_PRODUCE });
-export const produceSmall = produce('produce 100 B', { records: 400_000, recordBytes: 100, plan: THOROUGH });
-
 const steps = [
   ...singles.steps(
-    consumeLarge,
-    produceLarge,
-    produceSmall,
+    consume('consume 1 KB', { records: 300_000, plan: THOROUGH }),
+    produce('produce 1 KB', { records: 60_000, plan: FIRST_PRODUCE }),
+    produce('produce 100 B', { records: 400_000, recordBytes: 100, plan: THOROUGH }),
     produce('produce 1 KB lz4, 6 partitions', {
       records: 60_000,
       partitions: 6,
@@ -35,18 +31,10 @@ const steps = [
   ...tlsSteps,
 ];
 
-const inHeadline = [
-  ready,
-  idleMemory,
-  ...produceLarge.figures,
-  produceSmall.figures[0],
-  ...consumeLarge.figures,
-];
-
 export const single = compared({
   marker: 'single',
   ...withApache,
   steps,
-  rows: steps.flatMap(({ figures }) => figures).filter((figure) => !inHeadline.includes(figure)),
+  rows: steps.flatMap(({ figures }) => figures).filter((figure) => ![ready, idleMemory].includes(figure)),
   columns: { sides: [APACHE, FLOOR, OURS], ratios: [[OURS, APACHE]] },
 });

@@ -31,7 +31,7 @@ const nodePrograms = new Bed<NodeProgram>(async (job) => [
     .map(({ name, toolbox }) => ({
       name,
       command: [
-        toolbox.serverNode,
+        process.execPath,
         join(toolbox.root, 'bin/streamkeeper'),
         'start',
         '--zookeeper-port',

@@ -98,7 +98,8 @@ export function comparison(samples: Samples, figures: readonly Figure[], { sides
   );
 }
 
-function tableIn(page: string, name: string): string {
+/** The text between the markers of that name in a page, including them. */
+export function tableIn(page: string, name: string): string {
   const [table] = new RegExp(`<!-- ${name} -->[\\s\\S]*?<!-- end -->`).exec(page) ?? [];
   if (table === undefined) throw new Error(`the page has no lines <!-- ${name} --> and <!-- end -->`);
   return table;

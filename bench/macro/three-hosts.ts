@@ -1,11 +1,12 @@
-/** Three brokers and three ZooKeeper servers with default settings, and the CPU time of all six. */
+/** Three brokers and three ZooKeeper servers, and the CPU time of all six. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
 import { Bed, type Defer } from './bed.ts';
+import { UNSYNCED } from './brokers.ts';
 import type { Cluster } from './clusters.ts';
 import { ensembleConfig, others } from './ensembles.ts';
-import { javaTurn, produce, throughputFigures } from './java-loads.ts';
+import { javaTurn, throughputFigures } from './java-loads.ts';
 import { killedLater, startEach, withApache } from './makes.ts';
 import { javaCommand, Program } from './program.ts';
 import { compared, type Section } from './section.ts';
@@ -34,11 +35,16 @@ export async function warmUp(job: Job, brokers: Cluster, records = WARM_UP_RECOR
   await deleteTopic(brokers, topic);
 }
 
-export async function startHosts(job: Job, defer: Defer): Promise<Hosts[]> {
+/** Each implementation has its own defaults, apart from `settings`. */
+export async function startHosts(
+  job: Job,
+  defer: Defer,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<Hosts[]> {
   const sides = await startEach(job, async (make) => {
     const trio = [make.kind, make.kind, make.kind];
     // Frees the space of deleted replicas soon. Apache's broker polls at this interval, also when it is idle.
-    const config = { 'log.segment.delete.delay.ms': '1000', 'log.initial.task.delay.ms': '0' };
+    const config = { 'log.segment.delete.delay.ms': '1000', 'log.initial.task.delay.ms': '0', ...settings };
     const options = { brokers: trio, zookeeper: trio, config, zookeeperConfig: ensembleConfig };
     const cluster = killedLater(defer, await KafkaCluster.start(make, options));
     const pids = [...cluster.brokers, ...cluster.ensemble.members].flatMap(({ daemon }) => daemon?.pid ?? []);
@@ -128,14 +134,8 @@ function idle(partitions: number): Load<Hosts> {
 export const threeHosts: Section = compared({
   marker: 'hosts',
   ...withApache,
-  steps: new Bed(startHosts).steps(
+  steps: new Bed((job, defer) => startHosts(job, defer, UNSYNCED)).steps(
     setData,
-    produce('500 KB records to 12 partitions', {
-      records: 100,
-      recordBytes: 500_000,
-      partitions: 12,
-      plan: PLAN,
-    }),
     reassignment,
     // Last, because their topics stay.
     idle(150),

@@ -8,6 +8,7 @@ const SENT_AT_ONCE = 10_000;
 
 interface Brokers {
   readonly bootstrap: string;
+  readonly topicConfig?: Readonly<Record<string, string>>;
 }
 
 async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T>): Promise<T> {
@@ -31,7 +32,10 @@ export function createTopic(
 ): Promise<string> {
   const topic = `bench-${randomUUID().slice(0, 8)}`;
   return withAdmin(target, async (admin) => {
-    const configEntries = Object.entries(config).map(([name, value]) => ({ name, value }));
+    const configEntries = Object.entries({ ...target.topicConfig, ...config }).map(([name, value]) => ({
+      name,
+      value,
+    }));
     const topics = [{ topic, numPartitions: partitions, configEntries }];
     await admin.createTopics({ topics, waitForLeaders: false, timeout: TIMEOUT_MS });
     // The light tool does not retry, so every broker must know the topic.

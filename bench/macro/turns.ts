@@ -8,8 +8,6 @@ export interface Job {
   readonly toolbox: Toolbox;
   /** Starts the servers of another checkout, as a further side. */
   readonly baseline: Toolbox | undefined;
-  /** The executable of Node 20, if the servers also take turns on it. */
-  readonly node20: string | undefined;
   readonly hasApache: boolean;
   readonly workspace: Workspace;
   /** Replaces the number of measured turns of each load. */
@@ -42,7 +40,7 @@ export interface Plan {
 }
 
 export const WARM: Plan = { warmUps: 3, turns: 7 };
-/** For the first load of a server or a tool, and for the headline figures. */
+/** For the first load of a server or a tool. */
 export const THOROUGH: Plan = { warmUps: 2, maxWarmUps: 60, turns: 11 };
 /** For the first records of new brokers, where Apache's seems steady long before its code is compiled. */
 export const FIRST_PRODUCE: Plan = { ...THOROUGH, warmUps: 40 };
@@ -55,7 +53,8 @@ type Values = readonly (number | undefined)[];
 
 /** A load that is ready to be repeated on one side. */
 export interface Run {
-  turn(): Promise<Values>;
+  /** Loads of Java's clients can run a `share` of their size. */
+  turn(share?: number): Promise<Values>;
   /** The values of the load's last figures, which are read once after all turns. */
   final?(): Values;
   /** Removes what `prepare` created. */

@@ -31,6 +31,7 @@ export interface OursOptions {
   zookeeperPort?: number;
   kafkaPort?: number;
   overrides?: Record<string, string>;
+  env?: Readonly<Record<string, string>>;
 }
 
 /** Our ZooKeeper and broker in one process, as `npm start` runs them. */
@@ -38,7 +39,7 @@ export async function startOurs(toolbox: Toolbox, options: OursOptions): Promise
   mkdirSync(options.data, { recursive: true });
   const overrides = { 'group.initial.rebalance.delay.ms': '0', ...options.overrides };
   const daemon = new Daemon(
-    toolbox.serverNode,
+    process.execPath,
     [
       join(toolbox.root, 'bin/streamkeeper'),
       'start',
@@ -46,7 +47,7 @@ export async function startOurs(toolbox: Toolbox, options: OursOptions): Promise
       ...['--kafka-port', `${options.kafkaPort ?? 0}`],
       ...Object.entries(overrides).flatMap(([key, value]) => ['--override', `${key}=${value}`]),
     ],
-    { logFile: join(options.data, '../streamkeeper.log') },
+    { logFile: join(options.data, '../streamkeeper.log'), env: options.env },
   );
   try {
     await daemon.shows(/^Ready in /m, 60_000);
@@ -123,7 +124,7 @@ export async function startOurZooKeeper(toolbox: Toolbox, options: ZooKeeperOpti
     zooCfg(options),
   ];
   const logFile = join(options.workspace.path, `zookeeper-${options.port}.log`);
-  return ready(new Daemon(toolbox.serverNode, args, { logFile, env: options.env }), /^Ready in /m);
+  return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
 }
 
 /** Starts only our broker, with the standard command. */
@@ -133,7 +134,7 @@ export async function startOurBroker(toolbox: Toolbox, options: BrokerOptions): 
     serverProperties(options),
   ];
   const logFile = join(options.workspace.path, `kafka-${options.port}.log`);
-  return ready(new Daemon(toolbox.serverNode, args, { logFile, env: options.env }), /^Ready in /m);
+  return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
 }
 
 /** Apache ZooKeeper alone. */
@@ -166,6 +167,8 @@ interface BrokerOptions {
   checkout?: string | undefined;
   /** For the JVM, where it is Apache's. */
   flags?: readonly string[] | undefined;
+  /** For the process, where it is Apache's. */
+  javaEnv?: Readonly<Record<string, string>>;
 }
 
 /** A server.properties that both implementations read. */
@@ -193,6 +196,7 @@ export async function startApacheBroker(toolbox: Toolbox, options: BrokerOptions
     mainClass: 'kafka.Kafka',
     args: [file],
     logFile: join(options.workspace.path, `apache-kafka-${options.port}.log`),
+    env: options.javaEnv,
   });
   return ready(daemon, /\[KafkaServer id=\d+\] started/);
 }
@@ -201,7 +205,13 @@ export async function startApacheBroker(toolbox: Toolbox, options: BrokerOptions
 export function javaDaemon(
   toolbox: Toolbox,
   classPath: string,
-  options: { flags: string[]; mainClass: string; args: string[]; logFile: string },
+  options: {
+    flags: string[];
+    mainClass: string;
+    args: string[];
+    logFile: string;
+    env?: BrokerOptions['env'];
+  },
 ): Daemon {
   const log4j = `-Dlog4j.configuration=file:${join(toolbox.sources, 'java/server-log4j.properties')}`;
   const args = [
@@ -213,7 +223,7 @@ export function javaDaemon(
     options.mainClass,
     ...options.args,
   ];
-  return new Daemon('java', args, { logFile: options.logFile });
+  return new Daemon('java', args, { logFile: options.logFile, env: options.env });
 }
 
 /** Apache's ZooKeeper and broker, to validate that a scenario expects only the reference behavior. */
@@ -221,6 +231,7 @@ export async function startApache(
   toolbox: Toolbox,
   workspace: Workspace,
   overrides: Record<string, string> = {},
+  brokerEnv: Readonly<Record<string, string>> = {},
 ): Promise<Target> {
   const [zookeeperPort = 0, kafkaPort = 0] = await freePorts(2);
   const dataDir = workspace.dir(`apache-zookeeper-${zookeeperPort}`);
@@ -233,6 +244,7 @@ export async function startApache(
       port: kafkaPort,
       zookeeper: connect,
       config: overrides,
+      javaEnv: brokerEnv,
       workspace,
     });
     return {

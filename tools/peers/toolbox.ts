@@ -77,8 +77,6 @@ export class Toolbox {
   readonly cache = join(root, '.cache/compat');
   readonly sources = join(root, 'test/compat');
   readonly root = root;
-  /** The executable that runs our servers. */
-  readonly serverNode: string = process.execPath;
   /** The checks of programs that have been found or are being checked. */
   private readonly present = new Map<string, Promise<unknown>>();
   private readonly under = new Map<string, Promise<string>>();

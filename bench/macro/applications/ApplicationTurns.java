@@ -19,15 +19,18 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Runs a command with a new client for each line of standard input: await|produce|deliver TOPIC RECORDS KEY=VALUE...
+ * Runs a command with a new client for each line of standard input:
+ * await|produce|deliver|send|transact TOPIC COUNT KEY=VALUE...
  * `await` prints the number of partitions, once all have a leader. `produce` sends keyed JSON, and prints the
- * uncompressed bytes of the values and the seconds including the producer's start and close. `deliver` does the
+ * uncompressed MB of the values and the seconds including the producer's start and close. `deliver` does the
  * same while six consumers share the partitions, and its seconds end when they have all records.
+ * `send` awaits each record, and `transact` commits transactions. Both print COUNT and the seconds without the start.
  */
 class ApplicationTurns {
     /** Far more than a batch holds, so that no batch has a value twice. */
     private static final byte[][] ORDERS = orders(4096);
     private static final int CONSUMERS = 6;
+    private static final int RECORDS_PER_TRANSACTION = 20;
 
     public static void main(String[] args) throws Exception {
         var input = new BufferedReader(new InputStreamReader(System.in));
@@ -42,6 +45,8 @@ class ApplicationTurns {
                 case "await" -> awaitLeaders(settings, words[1]);
                 case "produce" -> produce(settings, words[1], Integer.parseInt(words[2]));
                 case "deliver" -> deliver(settings, words[1], Integer.parseInt(words[2]));
+                case "send" -> sendEach(settings, words[1], Integer.parseInt(words[2]));
+                case "transact" -> transact(settings, words[1], Integer.parseInt(words[2]));
                 default -> throw new IllegalArgumentException(line);
             });
         }
@@ -68,7 +73,7 @@ class ApplicationTurns {
                 producer.send(record, (metadata, error) -> exitOn(error));
             }
         }
-        return List.of(bytes, (System.nanoTime() - began) / 1e9);
+        return List.of(bytes / 1e6, (System.nanoTime() - began) / 1e9);
     }
 
     private static List<Number> deliver(Properties settings, String topic, int records) throws InterruptedException {
@@ -76,11 +81,36 @@ class ApplicationTurns {
         List<Thread> threads = new ArrayList<>();
         for (int member = 0; member < CONSUMERS; member++) threads.add(startConsumer(settings, topic, member, unread));
         long began = System.nanoTime();
-        Number bytes = produce(settings, topic, records).get(0);
+        Number megabytes = produce(settings, topic, records).get(0);
         if (!unread.await(1, TimeUnit.MINUTES)) exitOn(new IllegalStateException(unread.getCount() + " records were not read"));
         double seconds = (System.nanoTime() - began) / 1e9;
         for (Thread thread : threads) thread.join();
-        return List.of(bytes, seconds);
+        return List.of(megabytes, seconds);
+    }
+
+    private static List<Number> sendEach(Properties settings, String topic, int records) throws Exception {
+        try (var producer = producer(settings)) {
+            // The first record opens the connection.
+            producer.send(order(topic, 0)).get();
+            long began = System.nanoTime();
+            for (int i = 0; i < records; i++) producer.send(order(topic, i)).get();
+            return List.of(records, (System.nanoTime() - began) / 1e9);
+        }
+    }
+
+    private static List<Number> transact(Properties settings, String topic, int transactions) {
+        settings.put("transactional.id", UUID.randomUUID().toString());
+        try (var producer = producer(settings)) {
+            producer.initTransactions();
+            producer.partitionsFor(topic);
+            long began = System.nanoTime();
+            for (int i = 0; i < transactions; i++) {
+                producer.beginTransaction();
+                for (int at = 0; at < RECORDS_PER_TRANSACTION; at++) producer.send(order(topic, i * RECORDS_PER_TRANSACTION + at));
+                producer.commitTransaction();
+            }
+            return List.of(transactions, (System.nanoTime() - began) / 1e9);
+        }
     }
 
     /** Returns once the consumer is at the end of its partitions. */

@@ -2,21 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { versions } from '../../../tools/peers/toolbox.ts';
 import { Bed } from '../bed.ts';
+import { fsyncTime } from '../durability/disk.ts';
 import { compileWithLibrdkafka, installLibrdkafka } from '../librdkafka.ts';
-import { APACHE, BASELINE, BASELINE_ON_20, COLOURS, OURS, OURS_ON_20, withApache } from '../makes.ts';
+import { APACHE, BASELINE, COLOURS, OURS, withApache } from '../makes.ts';
 import { plot } from '../plot.ts';
 import { javaCommand, Tool } from '../program.ts';
 import { compared, type Section } from '../section.ts';
-import {
-  type Figure,
-  format,
-  markdown,
-  median,
-  medianCell,
-  quantile,
-  type Samples,
-  spreadCell,
-} from '../table.ts';
+import { type Figure, format, markdown, median, quantile, type Samples, spreadCell } from '../table.ts';
 import { type Hosts, reassignment, startHosts } from '../three-hosts.ts';
 import { createTopic } from '../topics.ts';
 import { type Load, ONCE, type Plan } from '../turns.ts';
@@ -129,18 +121,17 @@ const loads = [
   rollingRestart,
 ];
 
-function table(samples: Samples, rows: readonly Figure[], other: string, own = OURS): string {
+function table(samples: Samples, rows: readonly Figure[], other: string): string {
   const cell = (figure: Figure, summary = median): string =>
-    [other, own].map((side) => format(summary(samples.of(figure, side)))).join(' / ');
+    [other, OURS].map((side) => format(summary(samples.of(figure, side)))).join(' / ');
   const cells = rows.map((row) => [
     row.name,
     cell(partOf(row, 'p50')),
     cell(partOf(row, 'p99')),
     cell(row),
     cell(row, maximum),
-    ...[partOf(row, 'p99'), row].map((figure) => spreadCell(samples.paired(figure, [own, other]))),
-    ...[partOf(row, 'p99'), row].map((figure) => medianCell(samples.of(figure, OURS_ON_20))),
-    `${samples.of(row, own).length}`,
+    ...[partOf(row, 'p99'), row].map((figure) => spreadCell(samples.paired(figure, [OURS, other]))),
+    `${samples.of(row, OURS).length}`,
   ]);
   const head = [
     'during',
@@ -150,11 +141,9 @@ function table(samples: Samples, rows: readonly Figure[], other: string, own = O
     'worst turn',
     `p99, × ${other}`,
     `maximum, × ${other}`,
-    'p99 on Node 20',
-    'maximum on Node 20',
     'turns',
   ];
-  return `Times are in ms, first for ${other} and then for ${own}.\n\n${markdown(head, cells)}`;
+  return `Times are in ms, first for ${other} and then for ${OURS}.\n\n${markdown(head, cells)}`;
 }
 
 function picture(samples: Samples): string {
@@ -172,16 +161,13 @@ function picture(samples: Samples): string {
 export const latency: Section = compared({
   marker: 'latency',
   peers: withApache.peers,
+  conditions: (job) => `Streamkeeper syncs before it acknowledges, and Apache does not. ${fsyncTime(job)}`,
   install: (toolbox) => Promise.all([toolbox.apache(), installLibrdkafka(toolbox)]),
   steps: bed.steps(...loads),
   rows: loads.map(({ row }) => row),
-  report: ({ samples, baseline, node20 }, rows) => ({
+  report: ({ samples, baseline }, rows) => ({
     text: `${table(samples, rows, APACHE)}\n\n![Latency over time during a rolling restart](${PICTURE})`,
     pictures: rows.includes(rollingRestart.row) ? { [PICTURE]: picture(samples) } : {},
-    baseline:
-      baseline &&
-      [table(samples, rows, BASELINE), node20 && table(samples, rows, BASELINE_ON_20, OURS_ON_20)].join(
-        '\n\n',
-      ),
+    baseline: baseline && table(samples, rows, BASELINE),
   }),
 });

@@ -6,6 +6,7 @@ import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type Broker, KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';
+import { UNSYNCED } from '../brokers.ts';
 import { watchIdle } from './idle-watch.ts';
 
 type BedOptions = Partial<Parameters<typeof KafkaCluster.start>[1]>;
@@ -27,7 +28,7 @@ export class BrokerBed {
     options: BedOptions,
     trial: (bed: BrokerBed) => Promise<T>,
   ): Promise<T> {
-    const config = { 'log.segment.delete.delay.ms': '0', ...options.config };
+    const config = { ...UNSYNCED, 'log.segment.delete.delay.ms': '0', ...options.config };
     const bed = new BrokerBed(
       await KafkaCluster.start({ toolbox }, { brokers: ['ours'], zookeeper: ['ours'], ...options, config }),
     );

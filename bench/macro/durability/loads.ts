@@ -1,0 +1,65 @@
+/** The loads of the table, each with a name that begins with a prefix. */
+import { oneAtATime, produceJson } from '../applications/produce-json.ts';
+import { produce, type Throughput } from '../java-loads.ts';
+
+/** A side that needs longer for a load's records gets fewer of them. */
+const TURN_MS = 350;
+/** The first turns of a side, which belong to the warm-up, set the size of the later ones. */
+const SIZING_TURNS = 3;
+
+/** `leastShare` of the load's records must still fill several batches for each partition. */
+export function sizedByTime(load: Throughput, leastShare: number): Throughput {
+  return {
+    ...load,
+    async prepare(brokers, job) {
+      const run = await load.prepare(brokers, job);
+      if (run === undefined) return undefined;
+      let share = leastShare;
+      let turns = 0;
+      return {
+        ...run,
+        async turn() {
+          const fromMs = performance.now();
+          const values = await run.turn(share);
+          const fitting = (share * TURN_MS) / (performance.now() - fromMs);
+          if (turns++ < SIZING_TURNS) share = Math.min(1, Math.max(leastShare, fitting));
+          return values;
+        },
+      };
+    },
+  };
+}
+
+const lingering = (codec: string): string[] => [`compression.type=${codec}`, 'linger.ms=5'];
+
+export function producerLoads(prefix: string): Throughput[] {
+  const compacted = { 'cleanup.policy': 'compact' };
+  const loads: [Throughput, leastShare: number][] = [
+    [produce(`${prefix}: 1 KB records`, { records: 60_000 }), 0.02],
+    [produce(`${prefix}: 100 B records`, { records: 400_000, recordBytes: 100 }), 0.02],
+    [produceJson(`${prefix}: JSON with lz4`, 12, 100_000, lingering('lz4')), 0.1],
+    [
+      produceJson(
+        `${prefix}: JSON with snappy to a compacted topic`,
+        12,
+        100_000,
+        lingering('snappy'),
+        compacted,
+      ),
+      0.1,
+    ],
+    [produce(`${prefix}: 500 KB records`, { records: 100, recordBytes: 500_000, partitions: 6 }), 0.2],
+    [produceJson(`${prefix}: live consumers of 60 partitions`, 60, 30_000, [], {}, 'deliver'), 0.33],
+    [produceJson(`${prefix}: 200 partitions with default settings`, 200, 48_000), 0.5],
+    [produceJson(`${prefix}: 200 partitions with 1 KB batches`, 200, 20_000, ['batch.size=1024']), 0.06],
+  ];
+  return loads.map(([load, leastShare]) => sizedByTime(load, leastShare));
+}
+
+export function awaitedSender(prefix: string): Throughput {
+  return sizedByTime(oneAtATime(`${prefix}: a sender that awaits each record`, 'send', 1, 1000), 0.05);
+}
+
+export function transactions(prefix: string): Throughput {
+  return sizedByTime(oneAtATime(`${prefix}: transactions of 20 records`, 'transact', 12, 100), 0.2);
+}
