@@ -42,7 +42,7 @@ export const oneBroker = new Bed<Brokers>(async (job, defer) => {
     const config = { ...SYNCED, 'log.dirs': `${newDirectory(job)},${newDirectory(job)}` };
     return killedLater(defer, await startSingle(make, job, config, env));
   });
-  await warmUp(job, sides, 4000, 30_000);
+  await warmUp(job, sides, 6000, 40_000);
   return sides;
 });
 
@@ -59,6 +59,6 @@ export const threeBrokers = new Bed<Brokers>(async (job, defer) => {
     const { bootstrap, running } = killedLater(defer, await KafkaCluster.start(make, options));
     return { bootstrap, pids: running.flatMap(({ daemon }) => daemon?.pid ?? []) };
   });
-  await warmUp(job, sides, 8000, 60_000);
+  await warmUp(job, sides, 12_000, 60_000);
   return sides;
 });

@@ -3,11 +3,12 @@ import { oneAtATime, produceJson } from '../applications/produce-json.ts';
 import { produce, type Throughput } from '../java-loads.ts';
 
 /** A side that needs longer for a load's records gets fewer of them. */
-const TURN_MS = 350;
-/** The first turns of a side, which belong to the warm-up, set the size of the later ones. */
-const SIZING_TURNS = 3;
+const TURN_MS = 250;
 
-/** `leastShare` of the load's records must still fill several batches for each partition. */
+/**
+ * A side's turns grow with its best rate so far. They begin with `leastShare` of the load's records, which must
+ * fill several batches for each partition.
+ */
 export function sizedByTime(load: Throughput, leastShare: number): Throughput {
   return {
     ...load,
@@ -15,14 +16,13 @@ export function sizedByTime(load: Throughput, leastShare: number): Throughput {
       const run = await load.prepare(brokers, job);
       if (run === undefined) return undefined;
       let share = leastShare;
-      let turns = 0;
       return {
         ...run,
         async turn() {
           const fromMs = performance.now();
           const values = await run.turn(share);
           const fitting = (share * TURN_MS) / (performance.now() - fromMs);
-          if (turns++ < SIZING_TURNS) share = Math.min(1, Math.max(leastShare, fitting));
+          share = Math.min(1, Math.max(share, fitting));
           return values;
         },
       };
@@ -61,5 +61,5 @@ export function awaitedSender(prefix: string): Throughput {
 }
 
 export function transactions(prefix: string): Throughput {
-  return sizedByTime(oneAtATime(`${prefix}: transactions of 20 records`, 'transact', 12, 100), 0.2);
+  return sizedByTime(oneAtATime(`${prefix}: transactions of 20 records`, 'transact', 12, 100), 0.1);
 }
