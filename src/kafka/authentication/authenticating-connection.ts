@@ -48,6 +48,8 @@ interface Login {
  */
 export class AuthenticatingConnection implements Client, UnauthenticatedConnection {
   readonly info: ConnectionInfo;
+  /** Set once a SASL authentication is complete. */
+  account: SaslSession['account'];
   private readonly options: AuthenticatingConnectionOptions;
   /** The TLS connection, once the handshake is complete. */
   private connection: Connection;
@@ -101,6 +103,11 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     if (this.served !== undefined) this.served.destroy();
     else this.connection.destroy();
     this.handleClosed();
+  }
+
+  revoke(): void {
+    this.warn('closing a connection: its SCRAM credential was deleted', { principal: this.info.principal });
+    this.destroy();
   }
 
   evict(reason: string): void {
@@ -180,6 +187,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
       return;
     }
     this.login = undefined;
+    this.account = login.session.account;
     this.connection.resume();
     this.serve(this.dispatcherOf(login.session), (served) => served.data(login.frames.rest));
   }

@@ -109,6 +109,10 @@ export class SaslSession {
     this.deps = deps;
   }
 
+  get account(): { readonly mechanism: string; readonly user: string } | undefined {
+    return this.first;
+  }
+
   get isLoggedIn(): boolean {
     return this.state.name === 'in';
   }

@@ -8,16 +8,10 @@ import {
 } from '../../clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';
 import type { Env } from '../../env/env.ts';
-import type { Log } from '../../env/log.ts';
 import { PreAuthLimiter } from '../../security/pre-auth/pre-auth-limiter.ts';
 import { readJaasFile } from '../../security/sasl/jaas/jaas-file.ts';
 import type { ScramAccount } from '../../security/sasl/scram.ts';
-import {
-  parseCredential,
-  type ScramCredential,
-  type ScramMechanism,
-  scramMechanisms,
-} from '../../security/sasl/scram-credential.ts';
+import type { ScramMechanism } from '../../security/sasl/scram-credential.ts';
 import type { Certificates } from '../../security/tls/certificate-validity.ts';
 import type { ApiVersionsResponder } from '../api/18-api-versions.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
@@ -25,44 +19,10 @@ import { listenerPrefix } from '../config/listener-settings.ts';
 import type { Endpoint } from '../config/listeners.ts';
 import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import type { Client, ClientConnectionOptions } from '../network/client-connection.ts';
-import { defaultEntity, desanitize, sanitize } from '../zk/znodes/entity-config.ts';
 import { AuthenticatingConnection } from './authenticating-connection.ts';
 import { ListenerAuthenticator } from './listener-authenticator.ts';
 import type { SaslDependencies } from './listener-sasl.ts';
-
-/** Caches the SCRAM credentials in user configs, in sync with ZooKeeper (`CredentialProvider`, 3.9). */
-export class ScramUsers {
-  private readonly log: Log;
-  /** Keyed by mechanism and user name, separated by a space. */
-  private readonly credentials = new Map<string, ScramCredential>();
-
-  constructor(entities: EntityConfigs, log: Log) {
-    this.log = log;
-    entities.follow('users', (entity, config) => this.set(entity, config));
-  }
-
-  credentialOf(mechanism: ScramMechanism, user: string): ScramCredential | undefined {
-    return this.credentials.get(`${mechanism.name} ${user}`);
-  }
-
-  private set(entity: string, config: ReadonlyMap<string, string>): void {
-    const user = desanitize(entity);
-    // This also skips user/client entities. A znode with a noncanonical name could not be altered or deleted
-    // by user name.
-    if (entity === defaultEntity || sanitize(user) !== entity) return;
-    for (const { name: mechanism } of scramMechanisms) {
-      const text = config.get(mechanism);
-      const credential = text === undefined ? undefined : parseCredential(text);
-      if (credential === undefined) this.credentials.delete(`${mechanism} ${user}`);
-      else this.credentials.set(`${mechanism} ${user}`, credential);
-      if (text === undefined || credential !== undefined) continue;
-      this.log.error('a SCRAM credential in ZooKeeper is damaged: set it again with kafka-configs', {
-        user,
-        mechanism,
-      });
-    }
-  }
-}
+import { ScramUsers } from './scram-users.ts';
 
 export interface SecurityDependencies {
   readonly env: Env;
@@ -88,6 +48,7 @@ export class SecuredListeners {
   private readonly limiter: PreAuthLimiter;
   private readonly refusals: RefusalLog;
   private sasl: SaslDependencies | undefined;
+  private users: ScramUsers | undefined;
 
   /** Only settings that cannot change are read from `config`. */
   constructor(deps: SecurityDependencies, config: BrokerConfig) {
@@ -152,16 +113,20 @@ export class SecuredListeners {
   receive(client: ClientConnectionOptions, apiVersions: ApiVersionsResponder, onLogin: () => void): Client {
     const authenticator = this.authenticators.get(client.info.listenerName);
     assert(authenticator !== undefined, 'a secured listener must have an authenticator');
-    return new AuthenticatingConnection({
+    const connection: AuthenticatingConnection = new AuthenticatingConnection({
       client,
       authenticator,
       limiter: this.limiter,
       apiVersions,
       loginTimeoutMs: this.config.streamkeeperLoginTimeoutMs,
       failureDelayMs: this.config.connectionFailedAuthenticationDelayMs,
-      onLogin,
+      onLogin: () => {
+        this.users?.closeOnDeletion(connection);
+        onLogin();
+      },
       onRefusal: this.deps.onRefusal,
     });
+    return connection;
   }
 
   /** The current TLS and SASL setup for connections to this listener on other brokers. */
@@ -263,6 +228,7 @@ export class SecuredListeners {
     const { env, systemProperties, entities, tokenAccount } = this.deps;
     const jaasFile = readJaasFile(env.disk, systemProperties);
     const users = new ScramUsers(entities, env.log);
+    this.users = users;
     this.sasl = {
       systemProperties,
       jaasFile,

@@ -109,7 +109,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
       const text =
         'the configuration of an entity cannot be read: it is treated as empty until it is rewritten';
       this.log.error(text, { type, entity, reason: error.message });
-      return new Map<string, string>();
+      return 'unreadable' as const;
     });
     this.listener.entities.set(type, entity, config);
   }
