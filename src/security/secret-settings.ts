@@ -17,9 +17,9 @@ export function isSecretKey(key: string): boolean {
 }
 
 const CONNECTOR_SECRET =
-  /(?:user\.info|token|credentials|passphrase|authorization|apikey|[_-]key|^headers|(?:http|sensitive|oauth2\.client)\.headers)$/i;
+  /(?:user\.info|token|credentials|passphrase|(?<!by|com)pass|pwd|authorization|apikey|[_-]key|^headers|(?:http|sensitive|oauth2\.client)\.headers)$/i;
 
-/** For Kafka Connect, whose plugins name their secrets in more ways, and often declare them as plain strings. */
+/** For connectors and applications, which name their secrets in more ways than Kafka does. */
 export function isSecretConnectorKey(key: string): boolean {
   return isSecretKey(key) || CONNECTOR_SECRET.test(key);
 }
@@ -45,14 +45,32 @@ type Span = readonly [number, number];
 /** In each match, one group captures the secret. The matches of different patterns may overlap. */
 const EMBEDDED_SECRETS = [
   // scheme://user:PASSWORD@host
-  /:\/\/[^\s/:@]*:([^\s/]+)@/dg,
+  /:\/\/[^\s/:@]*:(?!\d+"[,}\]])([^\s/]+)@/dg,
   // https://TOKEN@host. With other schemes, this is a user name.
   /https?:\/\/([^\s/:@?#]+)@/dgi,
-  // A parameter of a URL or a connection string.
-  /[?&;][\w.-]{0,40}(?:password|secret|token|key|sig)=([^\s&;]+)/dgi,
+  // A parameter of a URL or a connection string, which may end with a JSON string.
+  /[?&;][\w.-]{0,40}(?:password|secret|token|key|sig)=([^\s&;]+?)(?=[\s&;]|"\s*[,}\]]|$)/dgi,
   // An assignment anywhere, as in JAAS. A quoted text is not consumed, because its quote may be a closing one.
-  /(?:password|pwd|secret|token|api_?key)\s*=\s*(?:(?="([^"]+))|(?='([^']+))|([^\s&;"']+))/dgi,
+  /(?:passw(?:or)?d|(?<!by|com)pass|pwd|secret|token|api_?key)\s*=(?:\s*(?=["'])|[ \t]*)(?:(?="([^"]+))|(?=\\"([^"]+)\\")|(?='([^']+))|([^\s&;"']+))/dgi,
 ];
+
+/** Finds a name, and then the value that follows it. In the value's pattern, one group captures the secret. */
+type NamedValue = readonly [name: RegExp, value: RegExp];
+
+const MEMBERS: readonly NamedValue[] = [
+  // JSON, also with single quotes.
+  [/["']([\w.-]{1,200})["']\s*:\s*/g, /"((?=[^"])[^"\\]*(?:\\.[^"\\]*)*)|'([^']+)|(\d+)/dy],
+  // JSON inside a JSON string.
+  [/\\"([\w.-]{1,200})\\"\s*:\s*\\"/g, /(?!\\")(.+?)(?=(?<!\\)\\"|$)/dsy],
+  // An XML element.
+  [/<([\w.-]{1,200})>/g, /(?=\S)(?:<!\[CDATA\[(.+?)(?=\]\]>|$)|([^<]+))/dsy],
+];
+/** A line of a properties, YAML or environment file, also if it is commented out or continued. */
+const LINE: NamedValue = [
+  /^[ \t#!-]{0,80}(?:export )?([\w.-]{1,200})[ \t]*[=:][ \t]*/gm,
+  /(\S[^\r\n]*(?:(?<=\\)\r?\n[^\r\n]*)*)/dy,
+];
+
 /** Replacing shorter texts would make messages unreadable, and show where the secret is. */
 const MIN_REDACTED_LENGTH = 4;
 
@@ -61,12 +79,23 @@ export function isProviderReference(text: string): boolean {
   return /^\$\{[^{}:]+:[^{}]+\}$/.test(text);
 }
 
+function namedSpans(text: string, [name, value]: NamedValue): Span[] {
+  const spans: Span[] = [];
+  for (const match of text.matchAll(name)) {
+    if (match.index < (spans.at(-1)?.[1] ?? 0) || !isSecretConnectorKey(match[1] ?? '')) continue;
+    value.lastIndex = match.index + match[0].length;
+    const span = value.exec(text)?.indices?.findLast((group) => group !== undefined);
+    if (span !== undefined) spans.push(span);
+  }
+  return spans;
+}
+
 function secretSpans(key: string, value: string, passwordKeys: ReadonlySet<string>): Span[] {
-  const embedded = EMBEDDED_SECRETS.flatMap((pattern) =>
+  const embedded = EMBEDDED_SECRETS.flatMap((pattern): Span[] =>
     [...value.matchAll(pattern)].flatMap(({ indices = [] }) =>
       indices.slice(1).filter((span) => span !== undefined),
     ),
-  );
+  ).concat(MEMBERS.flatMap((member) => namedSpans(value, member)));
   const isSecret = value !== '' && (passwordKeys.has(key) || isSecretConnectorKey(key));
   return isSecret ? [[0, value.length], ...embedded] : embedded;
 }
@@ -83,7 +112,7 @@ function replaceSpans(text: string, spans: Span[], placeholder: string): string 
 }
 
 /**
- * The secrets in a connector's setting: the whole value if the key is secret, and those in URLs, connection strings and JAAS
+ * The secrets in a connector's setting: the whole value if the key is secret, and those in URLs, connection strings, JSON and JAAS
  * configurations. `passwordKeys` are the keys that the connector's plugins declare as passwords.
  */
 export function connectorSecrets(key: string, value: string, passwordKeys: ReadonlySet<string>): string[] {
@@ -92,10 +121,20 @@ export function connectorSecrets(key: string, value: string, passwordKeys: Reado
 
 /** Hides the {@link connectorSecrets} in a value. References to config providers stay visible. */
 export function shownConnectorValue(key: string, value: string, passwordKeys: ReadonlySet<string>): string {
-  const spans = secretSpans(key, value, passwordKeys).filter(
-    (span) => !isProviderReference(value.slice(...span)),
+  return hideExceptReferences(value, secretSpans(key, value, passwordKeys));
+}
+
+/** Hides the secrets in an application's settings, by the same names as in a connector's. */
+export function shownSettings(text: string): string {
+  return hideExceptReferences(text, secretSpans('', text, new Set()).concat(namedSpans(text, LINE)));
+}
+
+function hideExceptReferences(text: string, spans: readonly Span[]): string {
+  return replaceSpans(
+    text,
+    spans.filter((span) => !isProviderReference(text.slice(...span))),
+    HIDDEN,
   );
-  return replaceSpans(value, spans, HIDDEN);
 }
 
 /** Hides the secrets in the URLs, connection strings and assignments of a message. */

@@ -41,7 +41,8 @@ export interface Znode extends Stamped {
   readonly acl: readonly ZnodeAclEntry[] | null;
   /** Base64. Null if the znode has no data or the data is withheld. */
   readonly data: string | null;
-  readonly withheld: 'denied' | 'secret' | null;
+  /** With `passwords`, `data` has a placeholder for each of them. */
+  readonly withheld: 'denied' | 'secret' | 'passwords' | null;
   /** The system that owns the znode. `path` is relative to that system's root. */
   readonly owner:
     | { readonly name: 'kafka'; readonly path: string; readonly clusterId: string | null }

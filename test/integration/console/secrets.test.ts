@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, mock, test } from 'node:test';
 import { createProducer } from '../../../src/clients/kafka/index.ts';
+import { connectZooKeeper } from '../../../src/clients/zookeeper/index.ts';
 import { startConsole } from '../../../src/console/server/console-server.ts';
 import { createNodeEnv, start } from '../../../src/embedded/index.ts';
 import type { Log } from '../../../src/env/log.ts';
@@ -100,6 +101,31 @@ test('a read-only console neither reveals nor exports the secrets in znodes', as
   await assert.rejects(exported(true), { code: 'READ_ONLY' });
   const [node] = JSON.parse(await (await exported(false)).text());
   assert.deepEqual([node.data, node.withheld], [undefined, ['data']]);
+});
+
+test("passwords in an application's znode are hidden, except when a writable console reveals or exports it", async () => {
+  const [path, stored, shown] = ['/shop', 'user=é\npassword=made-up', 'user=é\npassword=[hidden]'];
+  await using zk = await connectZooKeeper(options.zookeeper);
+  await zk.create(path, stored);
+  const textOf = ({ data }: { data: string | null }) => `${Buffer.from(data ?? '', 'base64')}`;
+  const exported = async (caller: ConsoleCaller) => {
+    const { data, withheld } = JSON.parse(
+      await (await caller.download('exportZnodes', { path, format: 'ndjson' })).text(),
+    );
+    return [data, withheld];
+  };
+  for (const caller of [reader, builtIn]) {
+    const node = await caller.call('znode', { path });
+    assert.deepEqual([textOf(node), node.withheld], [shown, 'passwords']);
+    const excerpts = [];
+    for (const text of ['made', 'user'])
+      for await (const { hits } of caller.follow('searchZnodes', { path, by: 'data', text }))
+        excerpts.push(...hits.map(({ excerpt }) => excerpt));
+    assert.deepEqual(excerpts, [shown]);
+  }
+  assert.deepEqual(await exported(reader), [shown, ['passwords']]);
+  assert.deepEqual(await exported(builtIn), [stored, undefined]);
+  assert.equal(textOf(await builtIn.call('revealZnode', { path })), stored);
 });
 
 test('the built-in console refuses to change the users of a secured start, and names the remedy', async () => {

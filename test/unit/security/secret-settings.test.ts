@@ -7,6 +7,7 @@ import {
   redactSecrets,
   shownArgument,
   shownConnectorValue,
+  shownSettings,
 } from '../../../src/security/secret-settings.ts';
 
 it('distinguishes settings that hold a secret from those that name its location', () => {
@@ -76,4 +77,53 @@ it('redacts all of two secrets that overlap, and skips short ones', () => {
     redactSecrets('a-long a', ['', 'a', 'a-long'], { placeholder: '***', minLength: 0 }),
     '*** ***',
   );
+});
+
+it("hides only the passwords in an application's settings", () => {
+  for (const text of [
+    '{"host":"db","password":"§","port":5432}',
+    '{ "db": { "dbPass" : "§", "api_key": "§" } }',
+    "{'pwd': '§'}",
+    String.raw`{"options":"{\"user\":\"shop\",\"password\":\"§\"}","a":"b"}`,
+    String.raw`{"jaas":"Module required password=\"§\";"}`,
+    '{"url":"jdbc:postgresql://db/shop?password=§","user":"shop"}',
+    '{"url":"amqp://shop:§@db"}',
+    'db.user=shop\r\ndb.pass = §\r\n#ftp.pwd:§\r\nport=1',
+    'db:\n  user: shop\n  password: §\n',
+    'export DB_PASSWORD=§',
+    '<db><user>shop</user><password>§</password></db>',
+  ])
+    assert.equal(shownSettings(text.replaceAll('§', 'made-up')), text.replaceAll('§', '[hidden]'));
+  assert.equal(
+    shownSettings(String.raw`{"password":"a\" b","pwd":1234}`),
+    '{"password":"[hidden]","pwd":[hidden]}',
+  );
+  assert.equal(shownSettings('password=a b\\\n  c\nuser=d'), 'password=[hidden]\nuser=d');
+  for (const text of [
+    '{"bypass":"yes","password":"","token":null,"key":"a"}',
+    '{"url":"http://db:8080","owner":"ann@example.com"}',
+    'password=\nuser=shop',
+    'password=${file:/run/secrets:db}',
+  ])
+    assert.equal(shownSettings(text), text);
+});
+
+it('finds the passwords of connectors by the same names, and not in the settings of transforms', () => {
+  const shown = (key: string, value: string) => shownConnectorValue(key, value, new Set());
+  for (const key of ['db.pass', 'ftp.pwd']) assert.equal(shown(key, 'made-up'), '[hidden]');
+  assert.equal(shown('options', '{"user":"shop","pass":"made-up"}'), '{"user":"shop","pass":"[hidden]"}');
+  assert.equal(shown('transforms.cast.spec', 'token:string'), 'token:string');
+});
+
+it('takes linear time for repetitive settings', { timeout: 20_000 }, () => {
+  for (const part of [
+    '"pwd":"',
+    String.raw`\"pwd\":\"`,
+    '<pwd><![CDATA[',
+    'pwd=\\\n',
+    '?key=',
+    '"pwd":',
+    ' ',
+  ])
+    assert.ok(shownSettings(part.repeat(50_000)).length > 0);
 });

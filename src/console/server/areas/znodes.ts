@@ -62,7 +62,7 @@ export function znodeHandlers(deps: AreaDependencies): Handlers<typeof znodeCall
         fileName: `znodes${input.path === '/' ? '' : input.path.replaceAll('/', '-')}.${input.format}`,
         contentType: input.format === 'json' ? 'application/json' : 'application/x-ndjson',
         async *chunks(fetching) {
-          yield* exported(await treeFor(fetching), input);
+          yield* exported(await treeFor(fetching), input, options.isReadOnly === true);
         },
       };
     },

@@ -31,13 +31,14 @@ function Data({ path, node: plain, reload }: NodeProps) {
   const action = useAction();
   const reveal = () => action.run(async () => setRevealed(await call('revealZnode', { path })));
   useEffect(() => void (revealed && reveal()), [plain.stamp]);
-  const node = revealed?.stat && plain.withheld === 'secret' ? revealed : plain;
+  const node = revealed?.stat && plain.withheld !== null ? revealed : plain;
   const { data, stat } = node;
-  if (node.withheld === 'secret' || stat === null)
+  // An open editor keeps its draft if somebody else adds a password.
+  if ((node.withheld !== null && !isEditing) || stat === null)
     return (
       <>
         <p class="notice">
-          {isReadOnly ? t.secretReadOnly : t.secret}
+          {node.withheld === 'passwords' ? t.passwords : isReadOnly ? t.secretReadOnly : t.secret}
           {isReadOnly || (
             <button type="button" onClick={reveal}>
               {t.reveal}
@@ -45,6 +46,11 @@ function Data({ path, node: plain, reload }: NodeProps) {
           )}
         </p>
         <Trouble failure={action.failure} />
+        {data !== null && (
+          <div class="card zdata">
+            <BytesView label={t.data} base64={data} size={atob(data).length} />
+          </div>
+        )}
       </>
     );
   return (

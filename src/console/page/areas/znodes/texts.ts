@@ -43,6 +43,7 @@ export const t = texts({
     'Kafka keeps credentials at this path. A read-only console does not show them.',
     'Kafka 在此路径下保存凭据。只读控制台不会显示它们。',
   ],
+  passwords: ['The passwords in this data are hidden.', '此数据中的密码已隐藏。'],
   reveal: ['Reveal', '显示'],
   data: ['Data', '数据'],
   noData: ['none (null)', '无（null）'],

@@ -3,7 +3,7 @@ import { shortened } from '../../../../base/text.ts';
 import { childOf } from '../../../../clients/zookeeper/core/retry.ts';
 import { standingsAmong } from '../../../../clients/zookeeper/recipes/standings.ts';
 import type { Contender, Contest } from '../../../api/znodes.ts';
-import { isSecret, orMissing, shownStat, type Tree } from './nodes.ts';
+import { isSecret, orMissing, shownStat, type Tree, withoutPasswords } from './nodes.ts';
 
 const CONCURRENCY = 16;
 
@@ -21,7 +21,7 @@ export async function contestAt(
     if (node === 'absent') return [];
     if (node === 'denied') return [{ identifier: '', session: null, sinceMs: null, ...standing }];
     const { ephemeralOwner, ctime } = shownStat(node.stat);
-    const identifier = isSecret(tree, at, node.data) ? '' : shortened(`${node.data ?? ''}`);
+    const identifier = isSecret(tree, at, node.data) ? '' : shortened(`${withoutPasswords(node.data) ?? ''}`);
     return [{ identifier, session: ephemeralOwner, sinceMs: ctime, ...standing }];
   });
   return { total, contenders: contenders.flat() };

@@ -1,7 +1,9 @@
+import { isUtf8 } from 'node:buffer';
 import { hex } from '../../../../base/hex.ts';
 import type { ZooKeeperOperations } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
 import { isZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import { holdsSecrets } from '../../../../kafka/zk/znodes/node-acls.ts';
+import { shownSettings } from '../../../../security/secret-settings.ts';
 import type { ACL, Stat } from '../../../../wire/zookeeper/data.ts';
 import type { ZnodeAclEntry, ZnodeStat } from '../../../api/znodes.ts';
 
@@ -71,4 +73,13 @@ export function isSecret({ chroot }: Tree, path: string, data: Buffer | null): b
   return (
     data !== null && data.length > 0 && [...splitsOf(chroot + path)].some(({ below }) => holdsSecrets(below))
   );
+}
+
+/** Hides the passwords in an application's znode. Returns `data` itself if it has none. */
+export function withoutPasswords(data: Buffer | null): Buffer | null {
+  if (data === null) return null;
+  const encoding = isUtf8(data) ? 'utf8' : 'latin1';
+  const text = data.toString(encoding);
+  const shown = shownSettings(text);
+  return shown === text ? data : Buffer.from(shown, encoding);
 }

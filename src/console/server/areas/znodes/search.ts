@@ -1,7 +1,7 @@
 import type { Taken } from '../../../api/call.ts';
 import type { SearchProgress, ZnodeHit, znodeCalls } from '../../../api/znodes.ts';
 import { contestAt } from './contest.ts';
-import { isSecret, type Tree } from './nodes.ts';
+import { isSecret, type Tree, withoutPasswords } from './nodes.ts';
 import { type Visited, walk } from './walk.ts';
 
 const MAX_HITS = 500;
@@ -24,7 +24,7 @@ export async function* search(
       const contest = await contestAt(tree, path, children ?? [], CONTENDERS_SHOWN);
       return contest.total > 0 && wanted.test(path) ? { path, contest } : undefined;
     }
-    const content = `${data ?? ''}`;
+    const content = `${withoutPasswords(data) ?? ''}`;
     const at = content === '' ? -1 : content.search(wanted);
     if (at < 0) return undefined;
     const [from, to] = [Math.max(0, at - AROUND), at + text.length + AROUND];
