@@ -14,6 +14,9 @@ const POLICY_NAME =
   /^(?:org\.apache\.kafka\.connect\.connector\.policy\.)?(All|Principal|None)(?:ConnectorClientConfigOverridePolicy)?$/;
 const PRINCIPAL_KEYS = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config'];
 const ENVELOPE_FIELD = /^(?:before|after|source|transaction|op|ts_[mun]s)$/;
+const KEEPS_TOPIC =
+  /(?:^|\.)(?:Cast|Flatten|(?:Extract|Hoist|Insert|Mask|Replace)Field|SetSchemaMetadata|TimestampConverter|ValueToKey|HeaderFrom|InsertHeader|DropHeaders|Filter)(?:\$\w+)?$/;
+const INVALID_TOPIC = 'A topic name is invalid: use up to 249 letters, digits, dots, underscores and hyphens';
 const CLIENTS = { producer: parseProducerConfig, consumer: parseConsumerConfig, admin: parseAdminConfig };
 
 type Problems = Generator<ConfigProblem>;
@@ -49,9 +52,18 @@ function* hiddenColumnProblems(config: Settings): Problems {
 }
 
 function* topicNameProblems(config: Settings, keys: readonly string[]): Problems {
-  const message = 'A topic name is invalid: use up to 249 letters, digits, dots, underscores and hyphens';
   for (const key of keys)
-    if (!itemsOf(config[key]).every((name) => TOPIC_NAME.test(name))) yield { key, message };
+    if (!itemsOf(config[key]).every((name) => TOPIC_NAME.test(name))) yield { key, message: INVALID_TOPIC };
+}
+
+/** A transform may turn any name into a valid one, unless it is known to keep the topic. */
+function* fileTopicProblems(config: Settings): Problems {
+  const topic = config['topic']?.trim();
+  const types = itemsOf(config['transforms']).map(
+    (alias) => config[`transforms.${alias}.type`]?.trim() ?? '',
+  );
+  if (topic && !TOPIC_NAME.test(topic) && types.every((type) => KEEPS_TOPIC.test(type)))
+    yield { key: 'topic', message: INVALID_TOPIC };
 }
 
 function* sourceProblems(config: Settings, worker: Settings): Problems {
@@ -133,6 +145,7 @@ export function* commonProblems(
     yield { key: 'name', message: 'This name cannot be part of a URL: choose another' };
   yield* aliasProblems(config);
   if (connector?.name === 'PostgresSource') yield* hiddenColumnProblems(config);
+  if (connector?.name === 'FileStreamSource') yield* fileTopicProblems(config);
   if (connector?.kind === 'sink') yield* sinkProblems(config);
   else yield* sourceProblems(config, workerSettings);
   yield* overrideProblems(config, workerSettings, clientSettings);

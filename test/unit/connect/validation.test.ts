@@ -33,6 +33,21 @@ describe("a connector's configuration", () => {
       assert.match((await plugins.errorsOf({ ...SOURCE, [key]: value })).join(), expected);
   });
 
+  it("is refused for a file source's invalid topic, unless a transform can change it", async () => {
+    const isRefused = async (topic: string, type?: string) => {
+      const transform = type && { transforms: 'a', 'transforms.a.type': type };
+      const config = { name: 'c', 'connector.class': 'FileStreamSource', file: '/in', topic, ...transform };
+      return (await pluginsOf().validate(config)).problems.some(({ key }) => key === 'topic');
+    };
+    for (const topic of ['web orders!', 'a,b']) assert.equal(await isRefused(topic), true);
+    assert.equal(
+      await isRefused('web orders!', 'org.apache.kafka.connect.transforms.HoistField$Value'),
+      true,
+    );
+    assert.equal(await isRefused('web orders!', 'RegexRouter'), false);
+    assert.equal(await isRefused('web.orders_2-a'), false);
+  });
+
   it('cannot override clients under an unknown policy', async () => {
     const errors = (policy: string) =>
       pluginsOf({ 'connector.client.config.override.policy': policy }).workerErrors();
