@@ -35,6 +35,7 @@ export async function describeGroups(context: SubcommandContext<ConnectionFlags>
     for (const { error } of errors) output.error(error.code, error.message);
   });
   for (const group of groups) warnBeyondEnd(output, group);
+  for (const group of groups) warnOfDeletedRecords(output, group);
   for (const group of found) warnOfIdleMembers(output, group);
   return errors.length > 0 ? EXIT.failed : EXIT.ok;
 }
@@ -61,6 +62,16 @@ function warnBeyondEnd(output: Output, { group, partitions }: Described): void {
   output.warn(
     `the offset of group ${group} is beyond the end of ${beyond.map(partitionKey).join(', ')}, so it can skip the next records: move it with "group reset -t TOPIC:PARTITION", where --to earliest skips nothing but repeats records`,
   );
+}
+
+function warnOfDeletedRecords(output: Output, { group, partitions }: Described): void {
+  const counts = partitions.flatMap((one) =>
+    'deletedUnread' in one ? [`${one.deletedUnread} in ${partitionKey(one)}`] : [],
+  );
+  if (counts.length > 0)
+    output.warn(
+      `records were deleted before group ${group} read them, and are not part of its lag: ${counts.join(', ')}`,
+    );
 }
 
 function warnOfIdleMembers(output: Output, { groupId, members }: FoundGroup): void {

@@ -38,20 +38,47 @@ export async function offsetsBeyondEnd(admin: Admin, groupIds: readonly string[]
   };
 }
 
+/** Records below the log start offset can no longer be read, so they are not lag. `deletedUnread` counts them, if there are any. */
+export function backlogOf(
+  offset: number | null,
+  start: number | null,
+  end: number | null,
+): { lag: number | null; deletedUnread?: number } {
+  if (offset === null || start === null || end === null) return { lag: null };
+  const lag = Math.max(0, end - Math.max(offset, start));
+  return offset < start ? { lag, deletedUnread: start - offset } : { lag };
+}
+
+/** The start or end offsets by partition key, without the partitions whose leader does not respond. */
+export async function logOffsets(
+  admin: Admin,
+  partitions: Iterable<TopicPartition>,
+  at: 'earliest' | 'latest',
+  options: CallOptions,
+): Promise<Map<string, number>> {
+  const queries = Array.from(partitions, ({ topic, partition }) => ({ topic, partition, at }));
+  const found = await admin.listOffsets(queries, { timeoutMs: END_OFFSETS_TIMEOUT_MS, ...options }).settled();
+  return new Map([...found].flatMap(([key, one]) => (one instanceof KafkaError ? [] : [[key, one.offset]])));
+}
+
 /** The committed offset, lag and owner of each partition of a consumer group. */
 export async function consumerPartitions(admin: Admin, group: Readers, options: CallOptions) {
   const { groupId, members } = group;
   const committed = (await admin.listConsumerGroupOffsets([groupId], options)).get(groupId);
-  const rows = await partitionRows(admin, [...(committed?.values() ?? [])], members, options);
+  const offsets = [...(committed?.values() ?? [])];
+  const [rows, starts] = await Promise.all([
+    partitionRows(admin, offsets, members, options),
+    logOffsets(admin, offsets, 'earliest', options),
+  ]);
   return rows.map(({ topic, partition, end, readers: [owner] }) => {
-    const offset = committed?.get(partitionKey({ topic, partition }))?.offset ?? null;
-    const lag = end === null || offset === null ? null : Math.max(0, end - offset);
+    const key = partitionKey({ topic, partition });
+    const offset = committed?.get(key)?.offset ?? null;
     return {
       topic,
       partition,
       committed: offset,
       end,
-      lag,
+      ...backlogOf(offset, starts.get(key) ?? null, end),
       member: owner?.memberId ?? null,
       host: owner?.clientHost ?? null,
     };
@@ -87,14 +114,8 @@ async function partitionRows<Member extends { readonly assignment: readonly Topi
   for (const partition of withOffsets) rowOf(partition);
   for (const member of members)
     for (const partition of member.assignment) rowOf(partition).readers.push(member);
-  const queries = Array.from(rows.values(), ({ topic, partition }) => ({
-    topic,
-    partition,
-    at: 'latest' as const,
-  }));
-  const ends = await admin.listOffsets(queries, { timeoutMs: END_OFFSETS_TIMEOUT_MS, ...options }).settled();
-  return Array.from(rows, ([key, row]) => {
-    const found = ends.get(key);
-    return { end: found === undefined || found instanceof KafkaError ? null : found.offset, ...row };
-  }).sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+  const ends = await logOffsets(admin, rows.values(), 'latest', options);
+  return Array.from(rows, ([key, row]) => ({ end: ends.get(key) ?? null, ...row })).sort((a, b) =>
+    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+  );
 }
