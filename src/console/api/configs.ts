@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { change, read } from './call.ts';
 import { wireName, wireText } from './lists.ts';
+import { seen, versionOf } from './seen.ts';
 
 export interface ConfigRow {
   readonly name: string;
@@ -15,6 +16,11 @@ export interface ConfigRow {
   readonly documentation: string | null;
 }
 
+/** A sensitive value is not reported, so its version only says whether it is set. */
+export function configVersion(row: ConfigRow | undefined): string {
+  return row?.isOwn ? versionOf([row.value]) : '';
+}
+
 const resource = { type: v.picklist(['TOPIC', 'BROKER']), name: wireName };
 
 export const configCalls = {
@@ -25,5 +31,7 @@ export const configCalls = {
     readonly value: string | null;
   }>(),
   /** A null value resets the config. */
-  setConfig: change(v.strictObject({ ...resource, key: wireName, value: v.nullable(wireText) })).gives(),
+  setConfig: change(
+    v.strictObject({ ...resource, key: wireName, seen, value: v.nullable(wireText) }),
+  ).gives(),
 };

@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import type { LowSpace } from '../../base/disk-reserve.ts';
 import { change, type Failure, read } from './call.ts';
 import { wireName } from './lists.ts';
+import { seen } from './seen.ts';
 
 export interface BrokerSummary {
   readonly id: number;
@@ -123,5 +124,5 @@ export const overviewCalls = {
   keeperMembers: read(nothing).gives<readonly KeeperMember[]>(),
   brokerLogDirectories: read(v.strictObject({ id })).gives<readonly LogDirectory[]>(),
   brokerLoggers: read(v.strictObject({ id })).gives<readonly Logger[]>(),
-  setLogLevel: change(v.strictObject({ id, name: wireName, level: v.picklist(LOG_LEVELS) })).gives(),
+  setLogLevel: change(v.strictObject({ id, name: wireName, seen, level: v.picklist(LOG_LEVELS) })).gives(),
 };

@@ -7,6 +7,7 @@ import {
 import type { SchemaReference, SchemaType, SubjectVersion } from '../../formats/common/definitions.ts';
 import { change, type Failure, read } from './call.ts';
 import { listed, type Paged, sortable, whole, wireName } from './lists.ts';
+import { seen } from './seen.ts';
 import { topicName } from './topics.ts';
 
 export type { CompatibilityLevel, CompatibilityResult, SchemaReference, SchemaType, SubjectVersion };
@@ -35,6 +36,8 @@ export interface SubjectDetails extends Pick<SubjectRow, 'compatibility' | 'topi
   /** Newest first. */
   readonly versions: readonly { readonly version: number; readonly isDeleted: boolean }[];
   readonly globalCompatibility: CompatibilityLevel;
+  /** Changes when a version is added, deleted or replaced. It is the `seen` of `deleteSchema`. */
+  readonly stamp: string;
 }
 
 export type VersionName = Pick<SubjectVersion, 'subject' | 'version'>;
@@ -75,10 +78,19 @@ export const schemaCalls = {
   >(),
   /** Without a subject, sets the global level. A null level restores the default. */
   setCompatibility: change(
-    v.strictObject({ subject: v.optional(subject), level: v.nullable(v.picklist(COMPATIBILITY_LEVELS)) }),
+    v.strictObject({
+      subject: v.optional(subject),
+      seen,
+      level: v.nullable(v.picklist(COMPATIBILITY_LEVELS)),
+    }),
   ).gives(),
   /** Without a version, deletes the whole subject. */
   deleteSchema: change(
-    v.strictObject({ subject, version: v.optional(version), permanent: v.optional(v.boolean(), false) }),
+    v.strictObject({
+      subject,
+      version: v.optional(version),
+      seen,
+      permanent: v.optional(v.boolean(), false),
+    }),
   ).gives(),
 };

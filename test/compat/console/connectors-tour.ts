@@ -62,7 +62,11 @@ export async function tourConnectors(
   await add('batch.size', '500');
   assert.equal(await field('producer.override.ssl.key.password').inputValue(), '');
   await look('connector-edit');
+  const stored = (await worker.call('GET', '/connectors/access%20log/config')).body as object;
+  await worker.call('PUT', '/connectors/access%20log/config', { ...stored, 'batch.size': '7' });
   await click('button', 'Save');
+  await page.getByText('somebody else has edited the connector').waitFor();
+  await click('button', 'Continue anyway');
   await click('link', 'Configuration');
   await rowWith(page, 'batch.size').getByText('500').waitFor();
   await rowWith(page, 'ssl.key.password').getByText('hidden').waitFor();

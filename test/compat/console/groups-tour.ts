@@ -57,6 +57,17 @@ export const groupsTour: Tour = {
     await look('groups');
     await page.getByRole('link', { name: 'billing' }).click();
     await page.getByRole('button', { name: 'Reset offsets' }).click();
+    const browser = await page.context().newCDPSession(page);
+    await browser.send('Emulation.setTimezoneOverride', { timezoneId: 'Europe/Berlin' });
+    await page.getByLabel('Reset to').selectOption('time');
+    for (const [month, zone] of [
+      ['07', 'UTC+2'],
+      ['01', 'UTC+1'],
+    ] as const) {
+      await page.locator('[type=datetime-local]').fill(`2026-${month}-01T12:00`);
+      await page.getByText(zone, { exact: true }).waitFor();
+    }
+    await browser.detach();
     await page.getByLabel('Reset to').selectOption('shift');
     await page.getByRole('spinbutton').fill('-5');
     await page.getByRole('button', { name: 'Preview' }).click();
@@ -93,5 +104,8 @@ export const groupsTour: Tour = {
     await open('group?id=ahead');
     await page.getByText('Partitions whose offset is beyond the end of the log: 1.').waitFor();
     await look('group-beyond-end');
+    await fillDialog(page, 'Delete offsets');
+    await page.getByLabel('Search groups').waitFor();
+    assert.equal(await page.getByRole('alert').count(), 0);
   },
 };

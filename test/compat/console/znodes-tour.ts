@@ -98,6 +98,16 @@ async function browseAndEdit({ page, open, look }: Stage, zk: ZooKeeperClient): 
   await page.getByRole('heading', { name: /binary/ }).waitFor();
   await button('Delete').click();
   await dialog.getByText('will also be deleted: 1.').waitFor();
+  await zk.setData('/shop/binary', 'user=shop\npassword=made-up');
+  await page.getByText('password=[hidden]').waitFor();
+  await dialog.getByRole('button', { name: 'Delete' }).click();
+  await dialog.getByText('somebody else has changed the node').waitFor();
+  await button('Cancel').click();
+  assert.equal(await button('Edit data').count(), 0);
+  await button('Reveal').click();
+  await page.getByText('password=made-up').waitFor();
+  await button('Delete').click();
+  await dialog.getByText('will also be deleted: 1.').waitFor();
   await submit('Delete');
   await page.getByRole('treeitem', { name: 'binary' }).waitFor({ state: 'detached' });
 }

@@ -192,3 +192,20 @@ test('the overview has the same topic count as the list, with and without intern
 test('without an authorizer, the API reports that there are no ACLs', async () => {
   await assert.rejects(caller.call('acls', {}), { code: 'SECURITY_DISABLED' });
 });
+
+test('deleted records are not lag, and are reported as never read', async () => {
+  const [id, name] = ['behind', 'emptied'];
+  await admin.createTopics([{ name, partitions: 1 }]);
+  await using writer = createProducer({ bootstrapServers });
+  await writer.sendMany(Array.from({ length: 100 }, () => ({ topic: name, value: 'x' })));
+  await admin.alterConsumerGroupOffsets(id, [{ topic: name, partition: 0, offset: 10 }]);
+  const figures = async () =>
+    [await caller.call('group', { id }), ...(await caller.call('groups', { topic: name })).rows].flatMap(
+      ({ lag, deletedUnread }) => [lag, deletedUnread],
+    );
+  assert.deepEqual(await figures(), [90, undefined, 90, undefined]);
+  await caller.call('emptyTopic', { name });
+  assert.deepEqual(await figures(), [0, 90, 0, 90]);
+  await writer.send({ topic: name, value: 'x' });
+  assert.deepEqual(await figures(), [1, 90, 1, 90]);
+});

@@ -59,6 +59,11 @@ it('the timeline is filtered by time, kind, server, topic and group', async () =
   assert.deepEqual(await counts({ group: 'billing' }), [1]);
 });
 
+it('the past makes no claim about min.insync.replicas, which events do not have', async () => {
+  const { picture } = await caller.call('timeline.picture', { at: keyOf(2) });
+  assert.deepEqual(picture.troubles, [['min-isr-unknown', 1]]);
+});
+
 it('a step leads to the last event of its row, and past the newest row to the present', async () => {
   const { at } = await caller.call('timeline.step', { step: 3 });
   assert.equal(at, keyOf(1001));

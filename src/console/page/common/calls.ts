@@ -13,7 +13,9 @@ type AllCalls = ConsoleCalls & typeof labCalls & typeof labPictureCalls & typeof
 export type NameOf<Kind extends CallKind> = {
   [Name in keyof AllCalls]: AllCalls[Name]['kind'] extends Kind ? Name : never;
 }[keyof AllCalls];
-export type Input<Name extends keyof AllCalls> = Sent<AllCalls[Name]>;
+/** A form must pass `seen` to each call that takes it. It is undefined once the user has overridden a conflict. */
+export type Input<Name extends keyof AllCalls> = Sent<AllCalls[Name]> &
+  ('seen' extends keyof Sent<AllCalls[Name]> ? { readonly seen: string | undefined } : unknown);
 export type Output<Name extends keyof AllCalls> = Given<AllCalls[Name]>;
 
 const DOWNLOAD_LIFETIME_MS = 60_000;

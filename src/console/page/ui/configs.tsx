@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { withoutUnit } from '../../../base/config-units.ts';
-import type { ConfigRow } from '../../api/configs.ts';
+import { type ConfigRow, configVersion } from '../../api/configs.ts';
 import { holds } from '../../api/lists.ts';
 import { call, type Input } from '../common/calls.ts';
 import { useRead } from '../common/hooks.ts';
@@ -30,7 +30,11 @@ const t = texts({
   ],
   newValue: ['New value:', '新的值：'],
   notReported: ['The broker reports no default value.', 'Broker 未提供默认值。'],
-  resetDeletes: [
+  deletesOlder: [
+    (age: string) => `Records older than ${age} will be permanently deleted.`,
+    (age: string) => `早于 ${age}的消息将被永久删除。`,
+  ],
+  deletes: [
     'This setting decides which records are kept. Records that the new value does not keep will be permanently deleted.',
     '此配置项决定保留哪些消息。不在新值保留范围内的消息将被永久删除。',
   ],
@@ -70,23 +74,64 @@ function Value({ name, value }: Pick<ConfigRow, 'name' | 'value'>) {
 const DELETES_RECORDS =
   /^(log\.(cleaner\.)?)?((delete\.)?retention\.(ms|bytes)|cleanup\.policy|(min|max)\.compaction\.lag\.ms)$/;
 
+function NewValue(setting: Pick<ConfigRow, 'name' | 'value'>) {
+  return (
+    <p>
+      {t.newValue} <Value {...setting} />
+    </p>
+  );
+}
+
+function DeletionWarning({ name, value }: Pick<ConfigRow, 'name' | 'value'>) {
+  const meaning = withUnit(name, value);
+  if (!DELETES_RECORDS.test(name) || (value === '-1' && meaning !== undefined)) return null;
+  const isAge =
+    meaning !== undefined && /^(log\.)?retention\.ms$/.test(name) && Number.isSafeInteger(Number(value));
+  return <p class="notice warn">{isAge ? t.deletesOlder(meaning) : t.deletes}</p>;
+}
+
+/** The value in the setting's own unit. Null while the unit is incomplete or wrong, which saving reports. */
+function typedValue(name: string, typed: string): string | null {
+  try {
+    return withoutUnit(name, fromCodes(typed));
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
+}
+
+/** Shows what the typed value means, because a number without a unit is easily taken for days. */
+function ValueField({ row }: { row: ConfigRow }) {
+  const { name, isSensitive } = row;
+  const [typed, setTyped] = useState(() => withCodes(row.value ?? ''));
+  const value = isSensitive ? null : typedValue(name, typed);
+  return (
+    <>
+      <Field label={t.value} hint={`${unitHint(name)} ${row.documentation ?? ''}`.trim()}>
+        <input
+          name="value"
+          {...(isSensitive ? { type: 'password' } : { type: 'text' })}
+          autocomplete="off"
+          required={isSensitive}
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+      </Field>
+      {withUnit(name, value) !== undefined && <NewValue name={name} value={value} />}
+      <DeletionWarning name={name} value={value} />
+    </>
+  );
+}
+
 function ResetEffect({ type, name, setting }: Input<'configs'> & { setting: string }) {
   const reading = useRead('configDefault', { type, name, key: setting });
   return (
     <>
       <p>{t.resetText}</p>
       <Loaded reading={reading}>
-        {({ value }) =>
-          value === null ? (
-            <p>{t.notReported}</p>
-          ) : (
-            <p>
-              {t.newValue} <Value name={setting} value={value} />
-            </p>
-          )
-        }
+        {({ value }) => (value === null ? <p>{t.notReported}</p> : <NewValue name={setting} value={value} />)}
       </Loaded>
-      {DELETES_RECORDS.test(setting) && <p class="notice warn">{t.resetDeletes}</p>}
+      <DeletionWarning name={setting} value={reading.data?.value ?? null} />
     </>
   );
 }
@@ -95,8 +140,8 @@ function ResetEffect({ type, name, setting }: Input<'configs'> & { setting: stri
 export function Configs({ type, name }: Input<'configs'>) {
   const reading = useRead('configs', { type, name }, { everyMs: 5000 });
   const [search, setSearch] = useState('');
-  const set = (key: string, value: string | null) =>
-    call('setConfig', { type, name, key, value }).then(reading.reload);
+  const set = (key: string, value: string | null, seen: string | undefined) =>
+    call('setConfig', { type, name, key, seen, value }).then(reading.reload);
   const buttons = (row: ConfigRow) => (
     <div class="row end actions">
       {row.isOwn && (
@@ -104,7 +149,8 @@ export function Configs({ type, name }: Input<'configs'>) {
           label={t.reset}
           title={<Text>{row.name}</Text>}
           verb={t.reset}
-          onSubmit={() => set(row.name, null)}
+          seen={configVersion(row)}
+          onSubmit={(_, seen) => set(row.name, null, seen)}
         >
           <ResetEffect type={type} name={name} setting={row.name} />
         </ChangeButton>
@@ -113,19 +159,12 @@ export function Configs({ type, name }: Input<'configs'>) {
         label={t.edit}
         title={<Text>{row.name}</Text>}
         verb={t.save}
-        onSubmit={({ value = '' }) =>
-          set(row.name, row.isSensitive ? value : withoutUnit(row.name, fromCodes(value)))
+        seen={configVersion(row)}
+        onSubmit={({ value = '' }, seen) =>
+          set(row.name, row.isSensitive ? value : withoutUnit(row.name, fromCodes(value)), seen)
         }
       >
-        <Field label={t.value} hint={`${unitHint(row.name)} ${row.documentation ?? ''}`.trim()}>
-          <input
-            name="value"
-            {...(row.isSensitive ? { type: 'password' } : { type: 'text' })}
-            autocomplete="off"
-            required={row.isSensitive}
-            defaultValue={withCodes(row.value ?? '')}
-          />
-        </Field>
+        <ValueField row={row} />
       </ChangeButton>
     </div>
   );

@@ -59,7 +59,7 @@ export function TextArea({ text, onText, ...rest }: Stored & { rows: number; aut
   return <textarea spellcheck={false} {...rest} {...useCodes(text, onText, true)} />;
 }
 
-export interface FormProps {
+export interface FormProps<Seen = never> {
   readonly title: ComponentChildren;
   /** The label of the submit button. */
   readonly verb: string;
@@ -67,30 +67,41 @@ export interface FormProps {
   readonly isDangerous?: boolean;
   /** The form cannot be submitted yet. */
   readonly isDisabled?: boolean;
-  /** Receives the form values by control name. The dialog closes unless this rejects. */
-  onSubmit(values: Readonly<Record<string, string | undefined>>): Promise<unknown>;
+  /** The version of what the form replaces or deletes. Only its value when the dialog opens counts. */
+  readonly seen?: Seen;
+  /**
+   * Receives the form values by control name, and `seen` unless the user has overridden a conflict. The dialog closes
+   * unless this rejects.
+   */
+  onSubmit(values: Readonly<Record<string, string | undefined>>, seen: Seen | undefined): Promise<unknown>;
   readonly children?: ComponentChildren;
 }
 
-export function FormDialog(props: FormProps & { onClose(): void }) {
+export function FormDialog<Seen>(props: FormProps<Seen> & { onClose(): void }) {
   const dialog = useRef<HTMLDialogElement>(null);
+  const form = useRef<HTMLFormElement>(null);
+  const [seenAtOpen] = useState(props.seen);
   const action = useAction();
   useLayoutEffect(() => dialog.current?.showModal(), []);
-  const submit = async (form: HTMLFormElement) => {
-    const values = Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, `${value}`]));
-    if (await action.run(() => props.onSubmit(values))) dialog.current?.close();
+  const submit = async (seen: Seen | undefined) => {
+    if (!form.current?.reportValidity()) return;
+    const values = Object.fromEntries(
+      [...new FormData(form.current)].map(([name, value]) => [name, `${value}`]),
+    );
+    if (await action.run(() => props.onSubmit(values, seen))) dialog.current?.close();
   };
   return (
     <dialog ref={dialog} onClose={props.onClose}>
       <form
+        ref={form}
         onSubmit={(event) => {
           event.preventDefault();
-          void submit(event.currentTarget);
+          void submit(seenAtOpen);
         }}
       >
         <h2>{props.title}</h2>
         {props.children}
-        <Trouble failure={action.failure} />
+        <Trouble failure={action.failure} onOverride={() => submit(undefined)} />
         <div class="row end">
           <button type="button" onClick={() => dialog.current?.close()}>
             {t.cancel}
@@ -109,11 +120,11 @@ export function FormDialog(props: FormProps & { onClose(): void }) {
 }
 
 /** A button that opens a dialog to make a change. Hidden in a read-only console. */
-export function ChangeButton({
+export function ChangeButton<Seen>({
   label,
   isPrimary,
   ...form
-}: FormProps & { label: string; isPrimary?: boolean }) {
+}: FormProps<Seen> & { label: string; isPrimary?: boolean }) {
   const [isOpen, setOpen] = useState(false);
   if (useAbout().isReadOnly) return null;
   return (

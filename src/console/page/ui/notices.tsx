@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { Failure } from '../../api/call.ts';
+import { STALE } from '../../api/seen.ts';
 import { OutdatedContext, type Reading } from '../common/hooks.ts';
 import { texts } from '../common/language.ts';
 import { age } from './format.ts';
@@ -9,13 +10,21 @@ import { Text } from './text.tsx';
 const t = texts({
   loading: ['Loading…', '加载中…'],
   again: ['Try again', '重试'],
+  override: ['Continue anyway', '仍然继续'],
   outdated: [
     (old: string) => `These values are from ${old} ago.`,
     (old: string) => `以下是 ${old}前的数据。`,
   ],
 });
 
-export function Trouble({ failure, onRetry }: { failure: Failure | undefined; onRetry?: () => void }) {
+interface TroubleProps {
+  readonly failure: Failure | undefined;
+  onRetry?(): void;
+  /** Repeats a change without the version that the user saw. Offered only after a conflict. */
+  onOverride?(): void;
+}
+
+export function Trouble({ failure, onRetry, onOverride }: TroubleProps) {
   if (failure === undefined) return null;
   return (
     <p class="notice bad" role="alert">
@@ -23,6 +32,11 @@ export function Trouble({ failure, onRetry }: { failure: Failure | undefined; on
         <Text lines>{failure.message}</Text>{' '}
         {failure.message.includes(failure.code) || <code>{failure.code}</code>}
       </span>
+      {onOverride && failure.code === STALE && (
+        <button type="button" onClick={onOverride}>
+          {t.override}
+        </button>
+      )}
       {onRetry && (
         <button type="button" onClick={onRetry}>
           {t.again}

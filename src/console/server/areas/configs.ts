@@ -2,7 +2,8 @@ import { unitMsOf } from '../../../base/config-units.ts';
 import { byText } from '../../../base/text.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
-import type { ConfigRow, configCalls } from '../../api/configs.ts';
+import { type ConfigRow, type configCalls, configVersion } from '../../api/configs.ts';
+import { checkSeen } from '../common/check-seen.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
 /** The broker keys that DescribeConfigs omits from the synonyms of a topic's key. */
@@ -13,15 +14,16 @@ const OMITTED_SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof configCalls> {
+  const configs: Handlers<typeof configCalls>['configs'] = async (resource, signal) => {
+    const options = { includeSynonyms: true, includeDocumentation: true, signal };
+    const [found] = (await clusters.admin().describeConfigs([resource], options)).values();
+    const rank = ({ isOwn, source }: ConfigRow) => (isOwn ? 0 : source === 'DEFAULT_CONFIG' ? 2 : 1);
+    return (found?.entries ?? [])
+      .map((entry) => rowOf(entry, `DYNAMIC_${resource.type}_CONFIG`))
+      .sort((a, b) => rank(a) - rank(b) || byText(a.name, b.name));
+  };
   return {
-    async configs(resource, signal) {
-      const options = { includeSynonyms: true, includeDocumentation: true, signal };
-      const [found] = (await clusters.admin().describeConfigs([resource], options)).values();
-      const rank = ({ isOwn, source }: ConfigRow) => (isOwn ? 0 : source === 'DEFAULT_CONFIG' ? 2 : 1);
-      return (found?.entries ?? [])
-        .map((entry) => rowOf(entry, `DYNAMIC_${resource.type}_CONFIG`))
-        .sort((a, b) => rank(a) - rank(b) || byText(a.name, b.name));
-    },
+    configs,
     async configDefault({ key, ...resource }, signal) {
       const admin = clusters.admin();
       const describe = async (
@@ -49,7 +51,14 @@ export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof 
         throw error;
       }
     },
-    async setConfig({ key: name, value, ...resource }, signal) {
+    async setConfig({ key: name, seen, value, ...resource }, signal) {
+      await checkSeen(seen, async () => {
+        const row = (await configs(resource, signal)).find((each) => each.name === name);
+        return [
+          configVersion(row),
+          `somebody else has set ${name} to ${row?.isOwn ? (row.value ?? 'a hidden value') : 'its default'}`,
+        ];
+      });
       const changes = [
         value === null
           ? ({ name, operation: 'DELETE' } as const)

@@ -1,5 +1,6 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
+import { backlogOf, logOffsets } from '../../../clients/kafka/admin/group-positions.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
 import type { GroupRow } from '../../api/groups.ts';
@@ -75,23 +76,18 @@ async function summarizeBatch(
   const consumed = new Map(
     (withLag ? [...committed.keys()] : []).flatMap(offsetsOf).map((one) => [partitionKey(one), one]),
   );
-  const ends = await admin
-    .listOffsets(
-      Array.from(consumed.values(), ({ topic, partition }) => ({ topic, partition, at: 'latest' as const })),
-      { signal, timeoutMs: FIGURES_WITHIN_MS },
-    )
-    .settled();
+  const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
+  const [logStarts, ends] = await Promise.all([
+    logOffsets(admin, consumed.values(), 'earliest', options),
+    logOffsets(admin, consumed.values(), 'latest', options),
+  ]);
   return listings.map((listing) => {
     const { groupId: id } = listing;
     const group = unlessFailed(groups.get(id));
     const positions = [
       ...offsetsOf(id).map((one) => {
-        const end = unlessFailed(ends.get(partitionKey(one)))?.offset;
-        return {
-          topic: one.topic,
-          offset: one.offset,
-          lag: end === undefined ? null : Math.max(0, end - one.offset),
-        };
+        const key = partitionKey(one);
+        return { ...one, ...backlogOf(one.offset, logStarts.get(key) ?? null, ends.get(key) ?? null) };
       }),
       ...inScope(unlessFailed(starts.get(id))?.values()).map(({ topic, startOffset, lag }) => ({
         topic,

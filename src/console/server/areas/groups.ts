@@ -1,6 +1,9 @@
+import { createHash } from 'node:crypto';
+import { getOrPut } from '../../../base/collections.ts';
 import { byText } from '../../../base/text.ts';
 import type { groupCalls, MemberRow, PositionRow } from '../../api/groups.ts';
 import { holds, pageOf, type SortKeys, sorted } from '../../api/lists.ts';
+import { checkSeen } from '../common/check-seen.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { describeGroup, type Group, lagOf, positionsOf } from './groups-facts.ts';
@@ -10,6 +13,7 @@ import { previewReset, resetGroup } from './groups-reset.ts';
 
 const MAX_TOPIC_NAMES = 1000;
 const MAX_ASSIGNED = 100;
+const MOVED = "the group's offsets are no longer those that were shown";
 
 const POSITION_KEYS: Partial<SortKeys<string, PositionRow>> = {
   topic: (row) => row.topic,
@@ -48,11 +52,16 @@ export function groupHandlers({ env, clusters, closing }: AreaDependencies): Han
         .sort((a, b) => byText(a.memberId, b.memberId));
       const page = <Row>(rows: readonly Row[], keys: Partial<SortKeys<string, Row>>) =>
         pageOf(sorted(rows, keys[sort] ?? (() => 0), isDescending), from);
+      const byTopic = new Map<string, PositionRow[]>();
+      for (const position of positions) getOrPut(byTopic, position.topic, () => []).push(position);
+      const topics = [...byTopic].slice(0, MAX_TOPIC_NAMES);
       return {
         ...row,
         assignor: group.assignor,
         coordinator: group.coordinator?.id ?? null,
-        topicNames: [...new Set(positions.map(({ topic }) => topic))].slice(0, MAX_TOPIC_NAMES),
+        topicNames: topics.map(([topic]) => topic),
+        stamp: stampOf(positions),
+        topicStamps: topics.map(([topic, rows]) => [topic, stampOf(rows)]),
         positions: page(
           positions.filter(({ topic, readers }) => holds(search, topic, ...readers)),
           POSITION_KEYS,
@@ -63,21 +72,31 @@ export function groupHandlers({ env, clusters, closing }: AreaDependencies): Han
     },
     previewReset: (input, signal) => previewReset(clusters.admin(), input, env.clock.nowMs(), signal),
     resetGroup: (input, signal) => resetGroup(clusters.admin(), input, signal),
-    async deleteGroup({ id }, signal) {
+    async deleteGroup({ id, seen }, signal) {
+      await checkSeen(seen, async () => [stampOf((await standing(id, signal)).positions), MOVED]);
       await clusters.admin().deleteGroups([id], { signal });
       history.forget(id);
       return null;
     },
-    async deleteGroupOffsets({ id, topic }, signal) {
+    async deleteGroupOffsets({ id, topic, seen }, signal) {
       const { group, positions } = await standing(id, signal);
       const partitions = positions.filter((row) => row.topic === topic);
       if (partitions.length === 0)
         throw new ConsoleError('NO_OFFSETS', `the group has no offsets in ${topic}`, 404);
+      await checkSeen(seen, async () => [stampOf(partitions), MOVED]);
       if (group.isShare) await clusters.admin().deleteShareGroupOffsets(id, [topic], { signal });
       else await clusters.admin().deleteConsumerGroupOffsets(id, partitions, { signal });
       return null;
     },
   };
+}
+
+/** A hash, because a page has only some of a group's offsets. */
+function stampOf(positions: readonly PositionRow[]): string {
+  const offsets = positions.flatMap(({ topic, partition, offset }) =>
+    offset === null ? [] : [topic, partition, offset],
+  );
+  return createHash('sha1').update(offsets.join()).digest('base64');
 }
 
 function memberRow({

@@ -2,11 +2,30 @@ import { byText } from '../../../base/text.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { SchemaRegistry } from '../../../clients/schema-registry/schema-registry.ts';
 import { PAGE_ROWS } from '../../api/lists.ts';
-import type { schemaCalls } from '../../api/schemas.ts';
+import type { SubjectDetails, schemaCalls } from '../../api/schemas.ts';
+import { versionOf } from '../../api/seen.ts';
+import { checkSeen } from '../common/check-seen.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { listSubjects, noneIfMissing, topicOf } from './schemas-list.ts';
 import { FIGURES_WITHIN_MS } from './topics-facts.ts';
+
+async function historyOf(
+  registry: SchemaRegistry,
+  subject: string,
+): Promise<Pick<SubjectDetails, 'versions' | 'stamp'>> {
+  const [all, live] = await Promise.all([
+    registry.versions(subject, { deleted: true }).catch(noneIfMissing),
+    registry.versions(subject).catch(noneIfMissing),
+  ]);
+  const [newest] = all.sort((a, b) => b - a);
+  if (newest === undefined) throw new ConsoleError('NOT_FOUND', `there is no subject ${subject}`, 404);
+  const isLive = new Set(live);
+  const versions = all.map((version) => ({ version, isDeleted: !isLive.has(version) }));
+  // After a permanent deletion, another schema can get the same version number.
+  const { id } = await registry.version(subject, newest, { deleted: true });
+  return { versions, stamp: versionOf([id, all, live]) };
+}
 
 export function schemaHandlers({ env, options, clusters }: AreaDependencies): Handlers<typeof schemaCalls> {
   /** Gives each call its own client, because a shared cache would hide the changes that others make. */
@@ -42,19 +61,13 @@ export function schemaHandlers({ env, options, clusters }: AreaDependencies): Ha
       listSubjects(registry, await topicNames(signal), input),
     ),
     subject: withRegistry(async (registry, { subject }, signal) => {
-      const [all, live, compatibility = null, globalCompatibility, topics] = await Promise.all([
-        registry.versions(subject, { deleted: true }).catch(noneIfMissing),
-        registry.versions(subject).catch(noneIfMissing),
+      const [history, compatibility = null, globalCompatibility, topics] = await Promise.all([
+        historyOf(registry, subject),
         registry.ownCompatibility(subject),
         registry.compatibility(),
         topicNames(signal),
       ]);
-      if (all.length === 0) throw new ConsoleError('NOT_FOUND', `there is no subject ${subject}`, 404);
-      const isLive = new Set(live);
-      const versions = all
-        .sort((a, b) => b - a)
-        .map((version) => ({ version, isDeleted: !isLive.has(version) }));
-      return { versions, compatibility, globalCompatibility, topic: topicOf(subject, topics) };
+      return { ...history, compatibility, globalCompatibility, topic: topicOf(subject, topics) };
     }),
     subjectVersion: withRegistry((registry, { subject, version }) =>
       registry.version(subject, version, { deleted: version !== undefined }),
@@ -84,11 +97,21 @@ export function schemaHandlers({ env, options, clusters }: AreaDependencies): Ha
       const id = await registry.register(subject, definition);
       return { id, version: (await registry.lookUp(subject, definition)).version };
     }),
-    setCompatibility: withRegistry(async (registry, { subject, level }) => {
+    setCompatibility: withRegistry(async (registry, { subject, seen, level }) => {
+      await checkSeen(seen, async () => {
+        const stored = await (subject === undefined
+          ? registry.compatibility()
+          : registry.ownCompatibility(subject));
+        return [versionOf(stored), `the level is now ${stored ?? 'the global one'}`];
+      });
       await registry.setCompatibility(level, subject);
       return null;
     }),
-    deleteSchema: withRegistry(async (registry, { subject, version, permanent }) => {
+    deleteSchema: withRegistry(async (registry, { subject, version, seen, permanent }) => {
+      await checkSeen(seen, async () => [
+        (await historyOf(registry, subject)).stamp,
+        `somebody else has added or deleted a version of ${subject}`,
+      ]);
       if (version === undefined) await registry.deleteSubject(subject, { permanent });
       else await registry.deleteVersion(subject, version, { permanent });
       return null;

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useRef } from 'preact/hooks';
 import type { Paged } from '../../../api/lists.ts';
 import type { Reading } from '../../common/hooks.ts';
 import { Field } from '../../ui/forms.tsx';
@@ -40,6 +41,9 @@ export function Served<Row>({
   filter,
   children,
 }: ServedProps<Row>) {
+  // A row that somebody else changes or deletes would take its open dialog with it.
+  const rows = useRef<readonly Row[]>([]);
+  if (document.querySelector('td dialog[open]') === null) rows.current = reading.data?.rows ?? [];
   const reason = REASONS.get(reading.failure?.code);
   if (reason !== undefined) return <p class="empty">{t[reason]}</p>;
   return (
@@ -56,7 +60,7 @@ export function Served<Row>({
           <>
             <Table
               label={label}
-              rows={page.rows}
+              rows={rows.current}
               keyOf={(row) => JSON.stringify(row)}
               empty={list.search === '' ? empty : t.noMatch}
               columns={columns}

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { QUOTA_ENTITIES, QUOTA_ORDERS, type QuotaRow } from '../../../api/access.ts';
+import { versionOf } from '../../../api/seen.ts';
 import { call } from '../../common/calls.ts';
 import { useRead } from '../../common/hooks.ts';
 import { language } from '../../common/language.ts';
@@ -58,15 +59,16 @@ function Value({ now }: { now?: number }) {
 export function Quotas({ list }: { list: List }) {
   const [order, sorting] = list.order(QUOTA_ORDERS);
   const reading = useRead('quotas', { search: list.search, from: list.from, ...order }, REFRESH);
-  const set = ({ entity, key }: Omit<QuotaRow, 'value'>, value: number | null) =>
-    call('setQuota', { entity, key, value }).then(reading.reload);
+  const set = ({ entity, key }: Omit<QuotaRow, 'value'>, value: number | null, seen: string | undefined) =>
+    call('setQuota', { entity, key, seen, value }).then(reading.reload);
   const buttons = (row: QuotaRow) => (
     <div class="row end actions">
       <ChangeButton
         label={t.edit}
         title={t.setQuota}
         verb={t.save}
-        onSubmit={({ value }) => set(row, Number(value))}
+        seen={versionOf(row.value)}
+        onSubmit={({ value }, seen) => set(row, Number(value), seen)}
       >
         <Quota row={row} />
         <Value now={row.value} />
@@ -76,7 +78,8 @@ export function Quotas({ list }: { list: List }) {
         label={t.remove}
         title={t.removeQuota}
         verb={t.remove}
-        onSubmit={() => set(row, null)}
+        seen={versionOf(row.value)}
+        onSubmit={(_, seen) => set(row, null, seen)}
       >
         <Quota row={row} />
       </ChangeButton>
@@ -105,11 +108,12 @@ export function Quotas({ list }: { list: List }) {
         label={t.setQuota}
         title={t.setQuota}
         verb={t.save}
-        onSubmit={({ key = '', value, ...names }) => {
+        seen=""
+        onSubmit={({ key = '', value, ...names }, seen) => {
           const entity = Object.fromEntries(
             Object.entries(names).map(([part, name]) => [part, name || null]),
           );
-          return set({ entity, key }, Number(value));
+          return set({ entity, key }, Number(value), seen);
         }}
       >
         <QuotaFields />

@@ -39,11 +39,11 @@ export const t = texts({
   password: ['Password', '密码'],
   setPassword: ['Set password', '设置密码'],
   newPassword: ['New password', '新密码'],
-  userHint: ['If the user exists, its password is replaced.', '如果用户已存在，其密码将被替换。'],
   deleteUser: [
     (mechanism: string) =>
-      `The user can no longer authenticate with ${mechanism}. Its ACLs and quotas are kept.`,
-    (mechanism: string) => `该用户将无法再通过 ${mechanism} 登录，其 ACL 和配额会保留。`,
+      `The user can no longer authenticate with ${mechanism}. Streamkeeper's brokers close its connections, and Apache's keep them open. Its ACLs and quotas are kept.`,
+    (mechanism: string) =>
+      `该用户将无法再通过 ${mechanism} 登录。Streamkeeper 的 Broker 会关闭其连接，Apache 的 Broker 则不会。其 ACL 和配额会保留。`,
   ],
   noQuotas: [
     'No quotas yet. Set one to limit a user, a client or an address.',

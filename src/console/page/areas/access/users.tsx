@@ -1,4 +1,5 @@
 import { MECHANISMS, USER_ORDERS, type UserRow } from '../../../api/access.ts';
+import { versionOf } from '../../../api/seen.ts';
 import { call } from '../../common/calls.ts';
 import { useRead } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
@@ -21,19 +22,20 @@ function Password() {
 export function Users({ list }: { list: List }) {
   const [order, sorting] = list.order(USER_ORDERS);
   const reading = useRead('users', { search: list.search, from: list.from, ...order }, REFRESH);
-  const set = ({ user, mechanism, iterations }: UserRow, password = '') =>
-    call('setPassword', { user, mechanism: mechanism as Mechanism, iterations, password }).then(
+  const set = ({ user, mechanism, iterations }: UserRow, seen: string | undefined, password = '') =>
+    call('setPassword', { user, mechanism: mechanism as Mechanism, iterations, password, seen }).then(
       reading.reload,
     );
-  const remove = ({ user, mechanism }: UserRow) =>
-    call('deleteCredential', { user, mechanism: mechanism as Mechanism }).then(reading.reload);
+  const remove = ({ user, mechanism }: UserRow, seen: string | undefined) =>
+    call('deleteCredential', { user, mechanism: mechanism as Mechanism, seen }).then(reading.reload);
   const buttons = (row: UserRow) => (
     <div class="row end actions">
       <ChangeButton
         label={t.newPassword}
         title={<Text>{row.user}</Text>}
         verb={t.save}
-        onSubmit={({ password }) => set(row, password)}
+        seen={versionOf(row.iterations)}
+        onSubmit={({ password }, seen) => set(row, seen, password)}
       >
         <Password />
       </ChangeButton>
@@ -42,7 +44,8 @@ export function Users({ list }: { list: List }) {
         label={t.delete}
         title={<Text>{row.user}</Text>}
         verb={t.delete}
-        onSubmit={() => remove(row)}
+        seen={versionOf(row.iterations)}
+        onSubmit={(_, seen) => remove(row, seen)}
       >
         <p>{t.deleteUser(row.mechanism)}</p>
       </ChangeButton>
@@ -75,11 +78,12 @@ export function Users({ list }: { list: List }) {
         label={t.setPassword}
         title={t.setPassword}
         verb={t.save}
-        onSubmit={({ user = '', mechanism = '', iterations, password }) =>
-          set({ user, mechanism, iterations: Number(iterations) }, password)
+        seen=""
+        onSubmit={({ user = '', mechanism = '', iterations, password }, seen) =>
+          set({ user, mechanism, iterations: Number(iterations) }, seen, password)
         }
       >
-        <Field label={t.user} hint={t.userHint}>
+        <Field label={t.user}>
           <input name="user" required autocomplete="off" />
         </Field>
         <Password />

@@ -1,4 +1,5 @@
 import type { ConnectorDetails } from '../../../../clients/connect/connector-types.ts';
+import { versionOf } from '../../../api/seen.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
@@ -67,7 +68,10 @@ export function ConnectorPage({ query: { name = '', tab } }: Pick<Address, 'quer
               label={t.delete}
               title={<Text>{`${t.delete}: ${name}`}</Text>}
               verb={t.delete}
-              onSubmit={() => call('deleteConnector', { name }).then(() => go(href('connectors')))}
+              seen={versionOf(reading.data?.config)}
+              onSubmit={(_, seen) =>
+                call('deleteConnector', { name, seen }).then(() => go(href('connectors')))
+              }
             >
               <p class="notice warn">{t.deleteWarning}</p>
             </ChangeButton>
@@ -289,19 +293,20 @@ function Offsets({ name, details }: TabProps) {
         )}
       </Loaded>
       <div class="row">
-        {details.state === 'STOPPED' ? (
-          <ChangeButton
-            isDangerous
-            label={t.resetOffsets}
-            title={<Text>{`${t.resetOffsets}: ${name}`}</Text>}
-            verb={t.resetOffsets}
-            onSubmit={() => call('resetConnectorOffsets', { name }).then(reading.reload)}
-          >
-            <p class="notice warn">{t.resetWarning}</p>
-          </ChangeButton>
-        ) : (
-          isReadOnly || <span class="faint">{t.stopFirst}</span>
-        )}
+        {details.state === 'STOPPED'
+          ? (reading.data ?? reading.failure) && (
+              <ChangeButton
+                isDangerous
+                label={t.resetOffsets}
+                title={<Text>{`${t.resetOffsets}: ${name}`}</Text>}
+                verb={t.resetOffsets}
+                seen={versionOf(reading.data)}
+                onSubmit={(_, seen) => call('resetConnectorOffsets', { name, seen }).then(reading.reload)}
+              >
+                <p class="notice warn">{t.resetWarning}</p>
+              </ChangeButton>
+            )
+          : isReadOnly || <span class="faint">{t.stopFirst}</span>}
       </div>
     </>
   );

@@ -54,6 +54,9 @@ function Group({ id, query }: { id: string; query: Address['query'] }) {
             {group.beyondEnd !== undefined && (
               <p class="notice warn">{t.beyondEndHint(count(group.beyondEnd))}</p>
             )}
+            {group.deletedUnread !== undefined && (
+              <p class="notice warn">{t.deletedUnreadHint(count(group.deletedUnread))}</p>
+            )}
             {isResetting && <Reset group={group} onEnd={endReset} />}
             <Chart title={t.lag} points={group.lagHistory} format={count} />
 
@@ -125,7 +128,13 @@ function Deletions({ group, onChange }: { group: GroupDetails; onChange(): void 
           label={t.deleteOffsets}
           title={titled(t.deleteOffsets)}
           verb={t.delete}
-          onSubmit={({ topic = '' }) => call('deleteGroupOffsets', { id, topic }).then(onChange)}
+          seen={new Map(group.topicStamps)}
+          onSubmit={async ({ topic = '' }, stamps) => {
+            await call('deleteGroupOffsets', { id, topic, seen: stamps && (stamps.get(topic) ?? '') });
+            // Brokers remove a group that has neither members nor offsets.
+            if (group.members === 0 && topicNames.length === 1) go(href('groups'));
+            else onChange();
+          }}
         >
           <Field label={t.topic} hint={t.deleteOffsetsHint}>
             <select name="topic">
@@ -143,7 +152,8 @@ function Deletions({ group, onChange }: { group: GroupDetails; onChange(): void 
         label={t.delete}
         title={titled(t.delete)}
         verb={t.delete}
-        onSubmit={() => call('deleteGroup', { id }).then(() => go(href('groups')))}
+        seen={group.stamp}
+        onSubmit={(_, seen) => call('deleteGroup', { id, seen }).then(() => go(href('groups')))}
       >
         <p>{t.deleteText}</p>
         {group.members !== 0 && <p class="notice warn">{t.hasMembers}</p>}

@@ -110,11 +110,19 @@ export function Reset({ group, onEnd }: { group: GroupDetails; onEnd(): void }) 
 }
 
 function Amount({ to }: { to: Target }) {
+  // Daylight saving time may differ between now and the chosen time.
+  const [atMs, setAtMs] = useState(Date.now);
   if (to === 'earliest' || to === 'latest') return null;
   return (
-    <Field label={t[to]} hint={to === 'shift' ? t.shiftHint : to === 'time' ? zone(Date.now()) : ''}>
+    <Field label={t[to]} hint={to === 'shift' ? t.shiftHint : to === 'time' ? zone(atMs) : ''}>
       {to === 'time' ? (
-        <input name="value" type="datetime-local" step={1} required />
+        <input
+          name="value"
+          type="datetime-local"
+          step={1}
+          required
+          onInput={(event) => setAtMs(Date.parse(event.currentTarget.value) || Date.now())}
+        />
       ) : (
         <input name="value" type="number" min={to === 'offset' ? 0 : undefined} required />
       )}

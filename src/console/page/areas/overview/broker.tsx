@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { holds } from '../../../api/lists.ts';
 import { LOG_LEVELS, type LogDirectory, type Logger } from '../../../api/overview.ts';
+import { versionOf } from '../../../api/seen.ts';
 import { type Address, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
@@ -87,9 +88,9 @@ function Directories({ id }: { id: number }) {
 function Loggers({ id }: { id: number }) {
   const reading = useRead('brokerLoggers', { id });
   const [search, setSearch] = useState('');
-  const set = (name: string, chosen: string | undefined) => {
+  const set = (name: string, chosen: string | undefined, seen: string | undefined) => {
     const level = LOG_LEVELS.find((each) => each === chosen) ?? 'INFO';
-    return call('setLogLevel', { id, name, level }).then(reading.reload);
+    return call('setLogLevel', { id, name, seen, level }).then(reading.reload);
   };
   const columns: Column<Logger>[] = [
     {
@@ -114,7 +115,8 @@ function Loggers({ id }: { id: number }) {
             label={t.edit}
             verb={t.save}
             title={<Text>{name}</Text>}
-            onSubmit={(values) => set(name, values['level'])}
+            seen={versionOf(level)}
+            onSubmit={(values, seen) => set(name, values['level'], seen)}
           >
             <Field label={t.level} hint={t.untilRestart}>
               <select name="level">

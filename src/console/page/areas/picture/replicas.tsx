@@ -93,7 +93,7 @@ export function PartitionLane({
   const trouble = worstOf(
     troublesOf(
       { leader: leader ?? -1, isr, replicas: replicas.map(({ replica }) => replica.broker) },
-      minIsr ?? 0,
+      minIsr,
       (id) =>
         replicas.some(
           ({ replica, state }) => replica.broker === id && (state === 'unreachable' || state === 'offline'),

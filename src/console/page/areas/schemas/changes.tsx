@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel } from '../../../api/schemas.ts';
+import { versionOf } from '../../../api/seen.ts';
 import { call } from '../../common/calls.ts';
 import { ChangeButton } from '../../ui/forms.tsx';
 import { Text } from '../../ui/text.tsx';
@@ -32,22 +33,33 @@ export function SetLevel({
       label={t.setLevel}
       title={subject === undefined ? t.globalLevel : <Text>{`${t.compatibility}: ${subject}`}</Text>}
       verb={t.save}
-      onSubmit={({ level }) =>
-        call('setCompatibility', { subject, level: choices.find((one) => one === level) ?? null }).then(
+      seen={versionOf(own)}
+      onSubmit={({ level }, seen) =>
+        call('setCompatibility', { subject, seen, level: choices.find((one) => one === level) ?? null }).then(
           onChange,
         )
       }
     >
+      <Levels choices={choices} own={own} global={global} />
+    </ChangeButton>
+  );
+}
+
+function Levels({ choices, own, global }: LevelProps & { choices: readonly (CompatibilityLevel | null)[] }) {
+  // A change by somebody else must not replace the user's choice.
+  const [initial] = useState(own);
+  return (
+    <>
       {choices.map((level) => (
         <label key={level} class="level">
-          <input type="radio" name="level" value={level ?? ''} defaultChecked={level === own} />
+          <input type="radio" name="level" value={level ?? ''} defaultChecked={level === initial} />
           <span>
             {level ?? t.useGlobal(global)}
             {level && <small class="faint">{t[level]}</small>}
           </span>
         </label>
       ))}
-    </ChangeButton>
+    </>
   );
 }
 
@@ -57,10 +69,11 @@ interface DeleteProps {
   readonly version?: number;
   /** It is soft-deleted, so only a permanent deletion is left. */
   readonly isDeleted: boolean;
+  readonly stamp: string;
   onDeleted(permanent: boolean): void;
 }
 
-export function Delete({ subject, version, isDeleted, onDeleted }: DeleteProps) {
+export function Delete({ subject, version, isDeleted, stamp, onDeleted }: DeleteProps) {
   const label = version === undefined ? t.deleteSubject : t.deleteVersion;
   return (
     <ChangeButton
@@ -68,9 +81,10 @@ export function Delete({ subject, version, isDeleted, onDeleted }: DeleteProps) 
       label={label}
       title={<Text>{`${label}: ${subject}${version === undefined ? '' : ` (v${version})`}`}</Text>}
       verb={isDeleted ? t.permanently : t.delete}
-      onSubmit={async (values) => {
+      seen={stamp}
+      onSubmit={async (values, seen) => {
         const permanent = isDeleted || values['permanent'] !== undefined;
-        await call('deleteSchema', { subject, version, permanent });
+        await call('deleteSchema', { subject, version, seen, permanent });
         onDeleted(permanent);
       }}
     >

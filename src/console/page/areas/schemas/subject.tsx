@@ -45,7 +45,12 @@ function Subject({ subject, query }: Pick<Address, 'query'> & { subject: string 
               global={data.globalCompatibility}
               onChange={reading.reload}
             />
-            <Delete subject={subject} isDeleted={live.length === 0} onDeleted={() => go(href('schemas'))} />
+            <Delete
+              subject={subject}
+              stamp={data.stamp}
+              isDeleted={live.length === 0}
+              onDeleted={() => go(href('schemas'))}
+            />
           </>
         )}
       </Heading>
@@ -60,7 +65,7 @@ function Subject({ subject, query }: Pick<Address, 'query'> & { subject: string 
           />
         )}
       </Loaded>
-      {shown && (
+      {data && shown && (
         <div class="subject">
           <nav class="card" aria-label={t.versions}>
             {versions.map(({ version, isDeleted }) => (
@@ -83,7 +88,7 @@ function Subject({ subject, query }: Pick<Address, 'query'> & { subject: string 
             query={query}
             tab={tab}
           >
-            <Delete subject={subject} {...shown} onDeleted={versionDeleted} />
+            <Delete subject={subject} stamp={data.stamp} {...shown} onDeleted={versionDeleted} />
           </Version>
         </div>
       )}

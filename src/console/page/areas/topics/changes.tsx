@@ -1,7 +1,7 @@
 import { withoutUnit } from '../../../../base/config-units.ts';
 import type { TopicRow } from '../../../api/topics.ts';
 import { go, href } from '../../common/address.ts';
-import { call } from '../../common/calls.ts';
+import { call, type Output } from '../../common/calls.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { t } from './texts.ts';
 
@@ -63,8 +63,8 @@ function ServiceWarning({ service }: Pick<TopicRow, 'service'>) {
   );
 }
 
-export function TopicChanges({ topic, onChange }: { topic: TopicRow; onChange(): void }) {
-  const { name, partitions, cleanupPolicy, service } = topic;
+export function TopicChanges({ topic, onChange }: { topic: Output<'topic'>; onChange(): void }) {
+  const { name, partitions, cleanupPolicy, service, topicId } = topic;
   if (topic.isInternal) return <span class="badge faint">{t.internal}</span>;
   return (
     <>
@@ -73,7 +73,10 @@ export function TopicChanges({ topic, onChange }: { topic: TopicRow; onChange():
         label={t.addPartitions}
         title={t.addPartitions}
         verb={t.add}
-        onSubmit={({ total }) => call('addPartitions', { name, total: Number(total) }).then(onChange)}
+        seen={topicId}
+        onSubmit={({ total }, seen) =>
+          call('addPartitions', { name, seen, total: Number(total) }).then(onChange)
+        }
       >
         <Field label={t.total} hint={t.addHint}>
           <input name="total" type="number" required min={partitions + 1} defaultValue={partitions + 1} />
@@ -101,7 +104,10 @@ export function TopicChanges({ topic, onChange }: { topic: TopicRow; onChange():
         label={t.empty}
         title={`${t.empty} ${name}`}
         verb={t.empty}
-        onSubmit={({ force }) => call('emptyTopic', { name, force: force !== undefined }).then(onChange)}
+        seen={topicId}
+        onSubmit={({ force }, seen) =>
+          call('emptyTopic', { name, seen, force: force !== undefined }).then(onChange)
+        }
       >
         {cleanupPolicy === 'compact' ? (
           <p class="notice warn">{t.emptyCompacted}</p>
@@ -115,8 +121,9 @@ export function TopicChanges({ topic, onChange }: { topic: TopicRow; onChange():
         label={t.delete}
         title={`${t.delete} ${name}`}
         verb={t.delete}
-        onSubmit={({ force }) =>
-          call('deleteTopic', { name, force: force !== undefined }).then(() => go(href('topics')))
+        seen={topicId}
+        onSubmit={({ force }, seen) =>
+          call('deleteTopic', { name, seen, force: force !== undefined }).then(() => go(href('topics')))
         }
       >
         <p>{t.deleteText(name)}</p>

@@ -45,6 +45,7 @@ export const t = texts({
   healthy: ['healthy', '正常'],
   offline: ['offline', '离线'],
   'under-min-isr': ['below min ISR', '低于最小 ISR'],
+  'min-isr-unknown': ['out of sync, min ISR unknown', '未同步，最小 ISR 未知'],
   'under-replicated': ['under-replicated', '副本不足'],
   lostLog: [
     (partition: string, broker: string) =>

@@ -4,6 +4,8 @@ import { OutdatedContext } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
 import { t } from './texts.ts';
 
+const WARNINGS: readonly Trouble[] = ['min-isr-unknown', 'under-replicated', 'follower-unreachable'];
+
 /** Shows a badge for each problem, with the number of affected partitions if given. */
 export function Troubles({ troubles }: { troubles: readonly (readonly [Trouble, number?])[] }) {
   const isOutdated = useContext(OutdatedContext);
@@ -12,12 +14,7 @@ export function Troubles({ troubles }: { troubles: readonly (readonly [Trouble, 
   return (
     <span class="row">
       {troubles.map(([trouble, partitions]) => (
-        <span
-          key={trouble}
-          class={
-            trouble === 'under-replicated' || trouble === 'follower-unreachable' ? 'badge warn' : 'badge bad'
-          }
-        >
+        <span key={trouble} class={WARNINGS.includes(trouble) ? 'badge warn' : 'badge bad'}>
           {partitions && count(partitions)} {t[trouble]}
         </span>
       ))}

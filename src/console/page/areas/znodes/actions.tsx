@@ -128,9 +128,10 @@ export function DeleteButton(props: DeleteProps) {
 
 function Delete({ path, stat, owner, onClose }: DeleteProps & Closing) {
   const below = useRead('znodeDescendants', { path });
+  // `stat` follows the changes that others make while the dialog is open.
+  const [{ czxid, version }] = useState(stat);
   const remove = async () => {
     if (below.data === undefined && below.failure === undefined) throw new Error(t.stillCounting);
-    const { czxid, version } = stat;
     // If the descendants could not be counted, the znode is deleted only if it has none.
     await call('deleteZnode', { path, czxid, version, descendants: below.data ?? 0 }).finally(below.reload);
     go(nodeHref(ancestorsOf(path).at(-1) ?? '/'));

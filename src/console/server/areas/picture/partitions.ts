@@ -51,7 +51,7 @@ export class Partitions {
       const isListed = (withInternal || !topic.isInternal) && holds(search, topic.name);
       return topic.partitions.map((state) => {
         const minIsr = this.minIsrs.of(topic.name, state);
-        const trouble = worstOf(troublesOf(state, minIsr ?? 0, (id) => !up.has(id)));
+        const trouble = worstOf(troublesOf(state, minIsr, (id) => !up.has(id)));
         return { topic, state, minIsr, isListed, trouble };
       });
     });

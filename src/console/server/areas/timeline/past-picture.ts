@@ -23,7 +23,7 @@ export function pastPicture(
   const brokers = brokersIn(cluster, all);
   const up = new Set(brokers.filter(({ state }) => state === 'up').map(({ id }) => id));
   const rated = all.map((each) => {
-    const trouble = worstOf(troublesOf({ ...each, leader: each.leader ?? -1 }, 0, (id) => !up.has(id)));
+    const trouble = worstOf(troublesOf({ ...each, leader: each.leader ?? -1 }, null, (id) => !up.has(id)));
     const isListed = (withInternal || !isInternalTopic(each.topic)) && holds(search, each.topic);
     return { ...each, trouble, isListed, rank: trouble ? TROUBLES.indexOf(trouble) : TROUBLES.length };
   });
