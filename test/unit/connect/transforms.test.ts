@@ -105,6 +105,27 @@ test('MaskField without a schema replaces a whole number with a fraction', async
   assert.deepEqual(apply({ price: 10 }), { price: 1.5 });
 });
 
+test('MaskField and ReplaceField refuse a name to hide that only a visible nested field has', async () => {
+  const user = { id: 1, user: { card: { ssn: '1' } } };
+  for (const [type, key] of [
+    ['MaskField$Value', 'fields'],
+    ['ReplaceField$Value', 'exclude'],
+  ] as const) {
+    const { apply } = await created(type, { [key]: 'ssn' });
+    assert.throws(() => apply(user), /Apply Flatten first and name user\.card\.ssn\./);
+    assert.throws(() => apply({ cards: [null, { ssn: '1' }] }), /ssn is nested in cards/);
+    for (const value of [
+      { id: 1, user: { name: 'ssn' } },
+      { ...user, ssn: '2' },
+    ])
+      assert.doesNotThrow(() => apply(value));
+    const flat = (await created('Flatten$Value', {})).apply(user);
+    assert.doesNotMatch(JSON.stringify((await created(type, { [key]: 'user.card.ssn' })).apply(flat)), /"1"/);
+  }
+  for (const settings of [{ exclude: 'ssn,user' }, { exclude: 'ssn', include: 'id' }, { include: 'id,ssn' }])
+    assert.deepEqual((await created('ReplaceField$Value', settings)).apply(user), { id: 1 });
+});
+
 test('HeaderFrom moves a field out of the key and its schema', async () => {
   const { transform } = await created('HeaderFrom$Key', { fields: 'a', headers: 'h', operation: 'move' });
   const schema = { type: 'int32' } as const;
