@@ -46,7 +46,12 @@ export class Capture {
     return this.postgres.query(`SET search_path = ${this.schema}; ${text}`);
   }
 
-  async open(settings: Settings = {}): Promise<void> {
+  /** Opens without validation, as a worker does with a stored connector. */
+  start(settings: Settings): Promise<void> {
+    return this.open(settings, { ...postgresSource, validate: () => [] });
+  }
+
+  async open(settings: Settings = {}, connector = postgresSource): Promise<void> {
     const { schema, offsets } = this;
     await this.close();
     this.progress = new ProgressTracker(env.clock, env.log);
@@ -62,7 +67,7 @@ export class Capture {
     });
     this.source = await openSourceTest(
       env,
-      { ...postgresSource, open: (config, context) => postgresSource.open(config, withOffsets(context)) },
+      { ...connector, open: (config, context) => postgresSource.open(config, withOffsets(context)) },
       {
         ...sourceSettings(this.postgres),
         'table.include.list': '',
@@ -95,6 +100,12 @@ export class Capture {
 
   alterOffset(change: (offset: OffsetMap) => OffsetMap): void {
     this.offsets.set(undefined, change(this.offsets.get(undefined) ?? {}));
+  }
+
+  /** Leaves the list of tables as release 12 wrote it. */
+  removeUnownedTables(): void {
+    const { unowned: _, ...list } = this.offsets.get('*') ?? {};
+    this.offsets.set('*', list);
   }
 
   resetOffsets(): void {

@@ -62,7 +62,7 @@ async function stopsAtRenamedTable(capture: Capture): Promise<void> {
 
 async function excludesColumnBeforeItExists(capture: Capture): Promise<void> {
   await capture.sql(filled('items', 1));
-  await capture.open({ 'column.exclude.list': `${capture.schema}.items.ssn` });
+  await capture.open({ 'column.exclude.list': `${capture.schema}.items.(ssn)` });
   await capture.catchUp('items');
   await capture.sql("ALTER TABLE items ADD ssn text; UPDATE items SET ssn = 'secret'");
   await capture.catchUp('items');
@@ -97,6 +97,55 @@ async function refusesLeaksAndPartialKeys(capture: Capture): Promise<void> {
     'message.key.columns': `${schema}.logins:id`,
   });
   await capture.catchUp('logins', 'users');
+  assertNoLeak(capture);
+}
+
+async function refusesMisspelledColumn(capture: Capture): Promise<void> {
+  const { schema } = capture;
+  const open = (pattern: string) =>
+    capture.open({ 'column.mask.with.3.chars': pattern, 'errors.tolerance': 'all' });
+  await capture.sql(USERS);
+  const typos = [`${schema}.users.snn`, `${schema}\\.user\\.ssn`, 'public.users.ssn', '.*\\.sns'];
+  const refusesTypos = async (): Promise<void> => {
+    for (const pattern of typos)
+      await assert.rejects(open(pattern), { name: 'ConfigError', message: /users\.ssn would be published/ });
+  };
+  await refusesTypos();
+  const refusal = await open(`${schema}.users.tax_id`).catch(String);
+  const remedy = /would hide nothing.*write (\S+\))\./.exec(`${refusal}`)?.[1] ?? assert.fail(`${refusal}`);
+  await open(`${schema}.users.ssn,${remedy},${schema}.invoices.name,.*\\.password`);
+  await capture.catchUp('users');
+  await refusesTypos();
+  await capture.sql('ALTER TABLE users DROP ssn');
+  await open(`${schema}.users.ssn`);
+  await capture.catchUp('users');
+  assertNoLeak(capture);
+}
+
+async function storesNoHiddenKey(capture: Capture): Promise<void> {
+  const { schema } = capture;
+  const logins = (table: string, rows: number): string =>
+    `CREATE TABLE ${table} (email text PRIMARY KEY, id int); ALTER TABLE ${table} REPLICA IDENTITY FULL;
+     INSERT INTO ${table} SELECT 'secret' || n, n FROM generate_series(1, ${rows}) n;`;
+  const settings = {
+    'column.mask.with.3.chars': `${schema}.logins.email`,
+    'column.exclude.list': `${schema}.later.email`,
+    'message.key.columns': `${schema}.(?:logins|later):id`,
+  };
+  const pollUntil = (table: string, isTrue: () => boolean): Promise<void> =>
+    capture.pollUntil(`the rows of ${table}`, () => {
+      assert.doesNotMatch(JSON.stringify(capture.offsetOf(table)), /secret/);
+      return isTrue();
+    });
+  const ids = (table: string): number => new Set(capture.of(table).map(({ after }) => after?.['id'])).size;
+  await capture.sql(logins('logins', 200));
+  await capture.open(settings);
+  await pollUntil('logins', () => ids('logins') >= 30);
+  await capture.open(settings);
+  await capture.sql("INSERT INTO logins VALUES ('secret0', 0)");
+  await pollUntil('logins', () => capture.offsetOf('logins')['status'] === 'done' && ids('logins') === 201);
+  await capture.sql(logins('later', 50));
+  await pollUntil('later', () => capture.offsetOf('later')['status'] === 'done' && ids('later') === 50);
   assertNoLeak(capture);
 }
 
@@ -166,12 +215,36 @@ async function stopsAtTableThatItCannotPublish(capture: Capture): Promise<void> 
   await capture.open({ ...all, ...role });
   await capture.sql(`${filled('later', 3)} DELETE FROM later WHERE id = 1`);
   const trace = await capture.pollUntil('the task fails', () => false).catch(String);
+  await assert.rejects(capture.start({ ...all, ...role }), /the role must own the table/);
   await capture.sql("UPDATE later SET note = 'new' WHERE id = 2");
   await capture.sql(/administrator run (.*), or exclude/.exec(`${trace}`)?.[1] ?? assert.fail(`${trace}`));
   await capture.open({ ...all, ...role });
   await capture.assertCopy('later');
   await capture.close();
   await capture.sql(`DROP PUBLICATION ${schema}_inserts`);
+}
+
+async function continuesUntilUnownedTableChanges(capture: Capture): Promise<void> {
+  const { schema } = capture;
+  const role = { 'database.user': schema, 'database.password': 'p' };
+  await capture.sql(`CREATE ROLE ${schema} LOGIN REPLICATION PASSWORD 'p' IN ROLE pg_read_all_data;
+    GRANT CREATE ON DATABASE postgres TO ${schema}; ${filled('items', 1)} ALTER TABLE items OWNER TO ${schema};
+    ${filled('codes', 3)} SELECT pg_stat_force_next_flush()`);
+  await capture.open({ ...role, 'errors.tolerance': 'all' });
+  await capture.catchUp('items');
+  capture.removeUnownedTables();
+  for (const id of [2, 3]) {
+    await capture.start(role);
+    await capture.sql(`INSERT INTO items VALUES (${id})`);
+    await capture.assertCopy('items');
+  }
+  assert.equal(capture.of('items', 'r').length, 1);
+  await capture.sql('INSERT INTO codes VALUES (4); SELECT pg_stat_force_next_flush()');
+  await fails(capture, /changes of \w+\.codes would be lost/);
+  await assert.rejects(capture.start(role), /codes would be lost/);
+  await capture.sql(`ALTER TABLE codes OWNER TO ${schema}`);
+  await capture.start(role);
+  await capture.assertCopy('codes');
 }
 
 async function stopsAtReplacedTable(capture: Capture): Promise<void> {
@@ -237,12 +310,15 @@ export const connectPostgresRefusalsScenario: Scenario = {
       stopsAtRenamedTable,
       excludesColumnBeforeItExists,
       refusesLeaksAndPartialKeys,
+      refusesMisspelledColumn,
+      storesNoHiddenKey,
       refusesListedTableWithoutKey,
       publishesOrRefusesGeneratedColumn,
       refusesColumnGeneratedFromHiddenOne,
       stopsAtReplacedTable,
       sendsRowsWithoutKeyOnce,
       marksUpdatesBeforeTheirRows,
+      continuesUntilUnownedTableChanges,
       stopsAtTableThatItCannotPublish,
     ]),
 };

@@ -15,9 +15,9 @@ import {
   expectedTables,
   generatedColumnProblems,
   keylessProblem,
-  ownershipProblem,
 } from './publication/table-refusals.ts';
 import { readProblems } from './publication/table-status.ts';
+import { ownershipProblem, unownedTables } from './publication/unowned-tables.ts';
 import { Database, select } from './server/database.ts';
 import { serverOf, serverProblems } from './server/server.ts';
 import { KEY_COLUMNS } from './settings/column-rules.ts';
@@ -35,31 +35,41 @@ const KEYS_BY_STATE = new Map([
 const MAX_TABLE_PROBLEMS = 10;
 const SLOT = 'SELECT FROM pg_replication_slots WHERE slot_name = $1';
 
-/** The errors at which the task would stop with a table's first row or delete. */
+interface ColumnProblem {
+  readonly message: string;
+  /** With `errors.tolerance=all`, the task would skip the table. */
+  readonly isSkippable: boolean;
+}
+
+/** The errors at which the task would stop with a table's first row or delete, and the masks that would miss their column. */
 async function columnProblems(
   sql: PostgresClient,
   state: PublicationState,
   config: CaptureConfig,
-): Promise<string[]> {
+  hasRun: boolean,
+): Promise<ColumnProblem[]> {
   await readFilteredColumns(sql, config);
-  const expected = new Map(expectedTables(state, config).map(({ table }) => [table.oid, table]));
+  const expected = new Map(expectedTables(state, config).map((each) => [each.table.oid, each]));
   const catalog = new Catalog(sql);
-  const messages: string[] = [];
+  const problems: ColumnProblem[] = [];
   for (const table of catalogTables(state, config)) {
-    const relation = expected.get(table.oid);
-    if (relation === undefined) continue;
+    const coverage = expected.get(table.oid);
+    if (coverage === undefined) continue;
     try {
       const description = await catalog.describeTable(table);
-      new TableEvents(description, config);
+      const { columnNames } = new TableEvents(description, config);
+      const isNew = !hasRun || coverage.membership === undefined;
+      const message = config.hiddenColumns?.misspelling(description, columnNames, isNew);
+      if (message !== undefined) problems.push({ message, isSkippable: false });
       const names = description.columns.map(({ name }) => name);
-      const problem = customKeyProblem(relation, names, config);
+      const problem = customKeyProblem(coverage.table, names, config);
       if (problem !== undefined) throw new DataError(problem);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
-      if (messages.push(error.message) === MAX_TABLE_PROBLEMS) break;
+      problems.push({ message: error.message, isSkippable: true });
     }
   }
-  return messages;
+  return problems.sort((a, b) => Number(a.isSkippable) - Number(b.isSkippable)).slice(0, MAX_TABLE_PROBLEMS);
 }
 
 async function tableProblems(
@@ -75,11 +85,15 @@ async function tableProblems(
   const hasRun = (await select(sql, SLOT, config.slotName)).length > 0;
   return [
     ...readProblems(state, config),
-    ...under('database.user', isTolerant, ownershipProblem(state, config)),
+    ...under('database.user', isTolerant, ownershipProblem(state, config, unownedTables(state, config)[0])),
     ...under('table.include.list', false, keylessProblem(state, config, hasRun)),
     ...under('column.exclude.list', hasRun, ...generatedColumnProblems(state, config)),
-    ...(await columnProblems(sql, state, config)).flatMap((message) =>
-      under(message.includes(KEY_COLUMNS) ? KEY_COLUMNS : 'column.exclude.list', isTolerant, message),
+    ...(await columnProblems(sql, state, config, hasRun)).flatMap(({ message, isSkippable }) =>
+      under(
+        message.includes(KEY_COLUMNS) ? KEY_COLUMNS : 'column.exclude.list',
+        isTolerant && isSkippable,
+        message,
+      ),
     ),
   ];
 }

@@ -4,7 +4,7 @@ import type { SourceContext } from '../../../core/connector.ts';
 import { RetriableError } from '../../../core/errors.ts';
 import { causeOf, isTransient, quoteIdentifier, sqlState } from '../../postgres/connection.ts';
 import { quoteTable, SHORT_LOCK_TIMEOUT, select } from '../server/database.ts';
-import { type CaptureConfig, capturesTable, qualified, skipsErrors } from '../settings/config.ts';
+import { type CaptureConfig, capturesTable, qualified } from '../settings/config.ts';
 import { identityRules } from '../settings/replica-identity.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
@@ -29,9 +29,10 @@ import {
   triggerWarnings,
   wantsTrigger,
 } from './publication-trigger.ts';
-import { generatedColumnProblems, ownershipProblem } from './table-refusals.ts';
+import { generatedColumnProblems } from './table-refusals.ts';
 import { tableProblems } from './table-status.ts';
 import { triggerFilter } from './trigger-filter.ts';
+import { checkOwnership } from './unowned-tables.ts';
 
 /** Each table takes an entry of the server's lock table. */
 const TABLES_PER_STATEMENT = 100;
@@ -111,15 +112,14 @@ export class PublicationUpdate {
   }
 
   /** Throws if the task would otherwise keep running without the changes of a table that it should publish. */
-  report(state: PublicationState): void {
+  async report(state: PublicationState): Promise<void> {
     const { config, context } = this;
     context.progress.setProblems(tableProblems(state, this.failures, config));
     context.progress.setWarnings?.([
       ...triggerWarnings(state, config),
       ...generatedColumnProblems(state, config),
     ]);
-    const problem = ownershipProblem(state, config);
-    if (problem !== undefined && !skipsErrors(config, context.settings)) throw new Error(problem);
+    await checkOwnership(this.client, state, config, context.settings);
   }
 
   private async setIdentities({ relations, main }: PublicationState): Promise<boolean> {
@@ -425,7 +425,7 @@ export async function preparePublication(
 ): Promise<void> {
   const update = new PublicationUpdate(client, config, context);
   const state = await update.run({ isStarting: true });
-  update.report(state);
+  await update.report(state);
   const inserts = insertsOf(state);
   const isUnread =
     inserts?.isOwned && inserts.isOlderThanSlot && !inserts.additions.readers.includes(config.slotName);

@@ -1,3 +1,4 @@
+import { closestWord, editDistance } from '../../../../base/closest-word.ts';
 import { DataError } from '../../../core/errors.ts';
 
 /** The table's oid, the column's number, and the SCHEMA.TABLE.COLUMN under which it was last hidden. */
@@ -20,9 +21,15 @@ export interface NumberedTable {
 }
 
 const REMEDY = 'to column.exclude.list or to the mask';
+/** A pattern that ends with the plain name of a column. */
+const WITH_COLUMN_NAME = /^(.+)\.([\p{L}\p{N}_]+)$/u;
+const TABLE_NAME = /^[\p{L}\p{N}_]+\.([\p{L}\p{N}_]+)$/u;
+const MAX_TABLE_TYPOS = 2;
 
 /** Finds the columns that an exclusion or a mask is meant for, although its pattern does not match their name. */
 export class HiddenColumns {
+  /** The oids of the tables whose own key has a column that events do not show. Offsets must not show it either. */
+  readonly hiddenKeys = new Set<number>();
   private readonly patterns: readonly RegExp[];
   private readonly database: string;
   /** By the table's oid and the column's number, which stay when either is renamed. */
@@ -85,6 +92,30 @@ export class HiddenColumns {
           `The exclusion or mask of ${spelling} does not hide ${name}. Write it as SCHEMA.TABLE.COLUMN.`,
         );
     }
+  }
+
+  /**
+   * Describes a pattern that matches no column, and is probably meant for one of `sent`, the columns of the table's events. Only
+   * validation uses this, because the column may also have been dropped. `isNew` says that the table has not been captured yet.
+   */
+  misspelling(table: NumberedTable, sent: readonly string[], isNew: boolean): string | undefined {
+    const own = `${table.schema}.${table.name}`;
+    const visible = sent.filter((column) => !this.hides(`${own}.${column}`));
+    for (const pattern of this.unmatched) {
+      const [, tables, column = ''] = WITH_COLUMN_NAME.exec(`${pattern}`.replaceAll('\\.', '.')) ?? [];
+      if (tables === undefined) continue;
+      const [, name] = TABLE_NAME.exec(tables.toLowerCase()) ?? [];
+      const matchesTable = pattern.test(`${own}.${column}`);
+      const resemblesTable =
+        name !== undefined &&
+        (name === table.name.toLowerCase() ||
+          editDistance(tables.toLowerCase(), own.toLowerCase()) <= MAX_TABLE_TYPOS);
+      const meant = matchesTable || resemblesTable ? closestWord(column, visible) : undefined;
+      if (meant === undefined && !(isNew && matchesTable && name !== undefined)) continue;
+      const result = meant === undefined ? 'it would hide nothing' : `${own}.${meant} would be published`;
+      return `No column matches the exclusion or mask ${pattern}, so ${result}. Correct the name. For a column that does not exist yet or any more, write ${`${pattern}`.slice(0, -column.length)}(${column}).`;
+    }
+    return undefined;
   }
 
   private note([oid, number, name]: HiddenColumn): void {

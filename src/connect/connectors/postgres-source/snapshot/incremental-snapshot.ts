@@ -17,14 +17,13 @@ import type { SnapshotTables } from './snapshot-tables.ts';
 import {
   beginScans,
   type Chunk,
-  FIRST_KEY,
   hasMoreRows,
   isInKeyOrder,
   isMigrating,
   TableBusyError,
   type View,
 } from './table-scan.ts';
-import type { Scan } from './table-state.ts';
+import { FIRST_KEY, type Scan } from './table-state.ts';
 
 /**
  * The stream ends at the last whole record that is flushed, and an idle server flushes the rest only after a commit. Taking a

@@ -169,7 +169,7 @@ export class SnapshotTables {
     const { position, movedKeys = [] } = state.phase.scan ?? {};
     if (chunk.isRestarted)
       context.log.warn(
-        `The snapshot of ${name} starts again, because its rows have moved. Some arrive twice`,
+        `The snapshot of ${name} starts again, because its rows have moved or its key is hidden. Some arrive twice`,
       );
     const rows = state.rows + chunk.rows.length;
     const progress = context.progress.of(name);

@@ -118,9 +118,6 @@ const relationOf = (table: CatalogTable): string =>
 
 export const isInKeyOrder = ({ order }: ScanPosition): boolean => order.startsWith('[');
 
-/** Starts a scan again, in the order of the key if there is one. */
-export const FIRST_KEY: ScanPosition = { order: '[]', after: [] };
-
 /** Whether the open scan or one of the tables has another row. The scan cannot continue afterwards. */
 export async function hasMoreRows(client: PostgresClient, tables: readonly CatalogTable[]): Promise<boolean> {
   if ((await client.query('MOVE 1 IN captured')).rowCount) return true;

@@ -11,6 +11,9 @@ export interface ScanPosition {
   readonly after: readonly string[];
 }
 
+/** Starts a scan again, in the order of the key if there is one. */
+export const FIRST_KEY: ScanPosition = { order: '[]', after: [] };
+
 /** An unfinished snapshot of a table. */
 export interface Scan {
   /** Why its rows are sent again. Undefined if they are new to the topic, or requested. */
@@ -74,6 +77,17 @@ export interface TableState {
   readonly generation?: { readonly id: number; readonly shape: string } | undefined;
   /** In replica mode, the schema and name of a table without a key. Its last marker needs them when the table is gone. */
   readonly keyless?: readonly string[] | undefined;
+}
+
+/** The state to store if the table's key is hidden. A task that reads it continues as if the keys had been too many to store. */
+export function withoutKeys(state: TableState): TableState {
+  const { phase, unconfirmedKeys } = state;
+  const scan = { position: phase.scan?.position && FIRST_KEY, movedKeys: [], insertedKeys: '' };
+  return {
+    ...state,
+    phase: phase.name === 'streaming' ? phase : { ...phase, scan: { ...phase.scan, ...scan } },
+    ...(unconfirmedKeys?.size && { unconfirmedKeys: new Set(), expectedCounts: NO_CHANGES }),
+  };
 }
 
 const listAs = (key: string, list: readonly unknown[] = []): OffsetMap =>

@@ -102,7 +102,7 @@ export class ServerCheck {
     const update = new PublicationUpdate(sql, config, context);
     const state = await update.run();
     if (this.isClosed) return;
-    update.report(state);
+    await update.report(state);
     if (update.isStreamOutdated)
       throw new RetriableError('The stream starts again to read the publication of inserts too.');
     if (update.isIncomplete) this.isDue = true;
