@@ -1,8 +1,8 @@
+import { parseMarkingNumbers } from '../../../src/base/exact-json.ts';
 import type {
   TableDescription,
   TextRow,
 } from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
-import { parseKeepingDigits } from '../../../src/connect/converters/json-text.ts';
 
 /** A record as JsonConverter wrote it, without the values that differ between two runs. */
 export interface ComparedEvent {
@@ -38,7 +38,9 @@ function timesToUtc(row: Row): void {
 }
 
 export function comparedEvent(key: Buffer | null, value: Buffer | null): ComparedEvent {
-  const parse = (bytes: Buffer | null): unknown => bytes && parseKeepingDigits(bytes.toString());
+  // The recording has the text of these numbers.
+  const long = { mayOccur: /\d/, isKept: (text: string) => text.length >= 16 };
+  const parse = (bytes: Buffer | null): unknown => bytes && parseMarkingNumbers(bytes.toString(), long);
   const event = parse(value) as {
     payload: Record<'source', Row> & Partial<Record<'before' | 'after', Row>>;
   } | null;

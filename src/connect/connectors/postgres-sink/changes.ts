@@ -121,12 +121,20 @@ function tombstoneSource({ headers }: SinkRecord): Struct {
   );
 }
 
+/** Consecutive records usually have the same table. */
+const lastTables = new WeakMap<Options, { readonly inputs: readonly unknown[]; readonly name: string }>();
+
 /** Throws DataError. */
 export function tableOfRecord(record: SinkRecord, options: Options): string {
   const { topic, value } = record;
-  if (isEnvelope(value)) return tableOf(topic, value.source, options);
   const needsSource = (value === null || value === undefined) && options.tableFormat.includes('${source.');
-  return tableOf(topic, needsSource ? tombstoneSource(record) : undefined, options);
+  const source = isEnvelope(value) ? value.source : needsSource ? tombstoneSource(record) : undefined;
+  const inputs = [topic, source?.db, source?.schema, source?.table];
+  const last = lastTables.get(options);
+  if (last?.inputs.every((input, at) => input === inputs[at])) return last.name;
+  const name = tableOf(topic, source, options);
+  lastTables.set(options, { inputs, name });
+  return name;
 }
 
 function keysOf(record: SinkRecord, row: readonly Cell[], { keyMode, keyFields }: Options): readonly Cell[] {

@@ -198,7 +198,10 @@ export class RowWriter {
   private stepsOf(run: Run): Step[] {
     const { table, action, isHeld } = run[0];
     if (isHeld) return [{ run, ...holdStatement(run[0], this.context.name) }];
-    const step = { text: statementOf(run), values: run.flatMap((row) => row.parameters), run };
+    // `flatMap` is several times slower.
+    const values: (string | null)[] = [];
+    for (const { parameters } of run) values.push(...parameters);
+    const step = { text: statementOf(run), values, run };
     // PostgreSQL does not truncate a table that has pending checks.
     if (action === 'truncate')
       return [...CHECK, step, ...(this.options.isReplica ? [{ run, text: discardStatement(table) }] : [])];
