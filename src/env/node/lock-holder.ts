@@ -81,15 +81,20 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-/** Whether the holder is among the live processes visible to this one. */
-export function isAlive(holder: Pick<Holder, 'pid' | 'start'>): boolean {
+/** Whether a process with this pid exists, and is not a zombie. */
+export function isRunning(pid: number): boolean {
   try {
-    process.kill(holder.pid, 0);
+    process.kill(pid, 0);
   } catch (error) {
     // EPERM means that the process exists but belongs to another user.
     if (!isCode(error, 'EPERM')) return false;
   }
-  if (hasEnded(holder.pid)) return false;
+  return !hasEnded(pid);
+}
+
+/** Whether the holder is among the live processes visible to this one. */
+export function isAlive(holder: Pick<Holder, 'pid' | 'start'>): boolean {
+  if (!isRunning(holder.pid)) return false;
   const start = startOf(holder.pid);
   return holder.start === '' || start === '' || holder.start === start;
 }

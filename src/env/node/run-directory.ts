@@ -5,8 +5,7 @@
 import fs from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { isCode, pidNamespace } from './lock-holder.ts';
-import { isRunning } from './processes.ts';
+import { isCode, isRunning, pidNamespace } from './lock-holder.ts';
 
 export type ServerKind = 'start' | 'kafka' | 'zookeeper' | 'connect' | 'schema-registry' | 'console' | 'lab';
 

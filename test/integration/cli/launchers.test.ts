@@ -3,7 +3,8 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileS
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
-import { isRunning, listProcesses } from '../../../src/env/node/processes.ts';
+import { isRunning } from '../../../src/env/node/lock-holder.ts';
+import { listProcesses } from '../../../src/env/node/processes.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { digestId } from '../../../src/zookeeper/index.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';

@@ -5,7 +5,8 @@ import { it, type TestContext } from 'node:test';
 import { defaultConfigDir } from '../../../src/cli/common/zookeeper-config-dir.ts';
 import { startDaemon } from '../../../src/cli/process/daemon.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
-import { isRunning, terminate } from '../../../src/env/node/processes.ts';
+import { isRunning } from '../../../src/env/node/lock-holder.ts';
+import { terminate } from '../../../src/env/node/processes.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
