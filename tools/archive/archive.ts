@@ -1,12 +1,13 @@
 /** One directory that runs without Node, npm or a network, packed like Apache's archives. */
 import { mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { BuildError, Layer } from '../image/layer.ts';
 import { readManifest } from '../image/package-layer.ts';
 import { run } from '../peers/process.ts';
 import { CHECKOUT, collect } from '../stage/stage.ts';
 import type { Workspace } from '../workspace.ts';
 import { requirementsOf } from './requirements.ts';
+import { shellScript } from './shell-script.ts';
 
 /** The Connect commands load these, and a host without npm cannot add them. Only a user's own program loads `lmdb`. */
 const PEERS = ['pg', 'pg-logical-replication'];
@@ -19,20 +20,6 @@ const OTHER_FILES = ['CHANGELOG.md', 'README.md', 'README.zh-CN.md', 'conf/zoo_s
 const HEADER = `#!/bin/sh
 "true" //; self=$(command -p readlink -f -- "\${BASH_SOURCE:-$0}") || exit; exec "\${self%/*/*}/node" "$self" "$@"`;
 
-/** Node does not read a `.sh` file, so that users can add lines such as `export KAFKA_OPTS=...`, as they do to Apache's. */
-function shellScript(command: string): string {
-  return `#!/bin/sh
-self=$(command -p readlink -f -- "\${BASH_SOURCE:-$0}") || exit
-base_dir=\${self%/*/*}
-if [ ! -f "$base_dir/${command}" ]; then
-  echo "$self is outside its installation. Use a symbolic link to ${command}.sh instead of a copy." >&2
-  exit 1
-fi
-# Add export lines above. Nothing after the next line runs.
-exec "$base_dir/node" "$base_dir/${command}" "$@"
-`;
-}
-
 function fill(layer: Layer): void {
   collect({ withNode: true, peers: PEERS })(layer);
   const manual = readdirSync(join(CHECKOUT, 'docs')).filter((name) => name !== 'internals');
@@ -41,7 +28,7 @@ function fill(layer: Layer): void {
   for (const path of Object.values(readManifest(CHECKOUT).bin)) {
     const script = readFileSync(join(CHECKOUT, path), 'utf8');
     const text = path.endsWith('.sh')
-      ? shellScript(path.slice(0, -'.sh'.length))
+      ? shellScript(basename(path, '.sh'))
       : HEADER + script.slice(script.indexOf('\n'));
     layer.write(path, text, 0o755);
   }

@@ -25,7 +25,7 @@ export const SCRIPT_VARIABLES = {
   'kafka-server-start': [...KAFKA_TOOL, 'EXTRA_ARGS'],
   'zookeeper-server-start': [...KAFKA_TOOL, 'EXTRA_ARGS'],
   'zookeeper-shell': [...ZOOKEEPER_CLIENT, ...KAFKA_TOOL],
-  zkServer: ['SERVER_JVMFLAGS', 'JVMFLAGS'],
+  zkServer: ['SERVER_JVMFLAGS', 'JVMFLAGS', 'ZOOMAIN'],
   zkCli: ZOOKEEPER_CLIENT,
   streamkeeper: [...KAFKA_TOOL, ...ZOOKEEPER_CLIENT],
 } as const;
