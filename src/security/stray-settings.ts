@@ -35,7 +35,7 @@ function looksLikeSetting(key: string, value: string, previous: string | undefin
 export function strayKeysMessage(previous: string | undefined): string {
   return previous === undefined
     ? 'The properties begin with text that is not a setting: remove it'
-    : `The text after ${previous} is not a setting: if it continues that value, end each line but the last with \\`;
+    : `The text after ${previous} is not a setting: if it is a comment, start it with #; if it continues that value, end each line but the last with \\`;
 }
 
 /** A changed value would move the data of an existing server. */

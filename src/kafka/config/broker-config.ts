@@ -378,7 +378,7 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
     if (strays.has(key)) {
       const owner = strays.get(key) ?? 'a value';
       warnings.push(
-        `${where}: this is not a setting: if it belongs to ${owner}, end the line before it with \\`,
+        `${where}: this is not a setting: if it is a comment, start it with #; if it belongs to ${owner}, end the line before it with \\`,
       );
       continue;
     }
@@ -399,6 +399,8 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
       );
     } else if (definition.inert && value.trim() !== definition.defaultText) {
       warnings.push(`${where}: ${key} has no effect here`);
+    } else if (key === 'log.dir' && value !== (layers.static.get('log.dirs') ?? value)) {
+      warnings.push(`${where}: log.dir has no effect, because log.dirs is set: the logs are in log.dirs`);
     }
   }
   return warnings;

@@ -340,7 +340,7 @@ class ConfigReader {
     } else if (this.strays.has(key)) {
       const place = where.slice(0, where.length - key.length);
       this.warnings.push(
-        `${place}the text is unknown and ignored: if it continues a value, end the line before it with \\${suggestion(key)}`,
+        `${place}the text is unknown and ignored: if it is a comment, start it with #; if it continues a value, end the line before it with \\${suggestion(key)}`,
       );
     } else {
       this.warnings.push(`${where} is unknown and ignored: check its spelling${suggestion(key)}`);

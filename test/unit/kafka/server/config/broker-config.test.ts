@@ -220,3 +220,11 @@ test('neither warnings nor a printed configuration show a secret, also one whose
   );
   assert.doesNotMatch(inspect({ config, warnings }, { depth: 9, maxArrayLength: null }), /hush/);
 });
+
+test('a log.dir that log.dirs overrides, and a comment that wraps without #, get a warning that fits', () => {
+  const warningsOf = (text: string) =>
+    loadBrokerConfig(readServerProperties(Buffer.from(`zookeeper.connect=zk\n${text}`), 'f')).warnings.join();
+  assert.match(warningsOf('log.dirs=/a\nlog.dir=/b'), /^f, line 3: log.dir has no effect, because log.dirs/);
+  assert.equal(warningsOf('log.dir=/a') + warningsOf('log.dirs=/a\nlog.dir=/a'), '');
+  assert.match(warningsOf('# Must be\nunique'), /^f, line 3: .*if it is a comment, start it with #/);
+});
