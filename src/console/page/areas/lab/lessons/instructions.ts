@@ -28,7 +28,7 @@ export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
         '一条消息有键（例如顾客 `ana`）和值（例如她的付款）。生产者发送一条消息，Broker 把它保存下来。每个方块就是一条消息。',
         '同一类消息组成一个主题，这里是 `payments`。新消息追加到末尾，并得到下一个编号，即方块下方的偏移量。',
         '主题分为多个分区，让多个 Broker 分担工作。键决定分区，所以 `ana` 的消息都在一起，并保持顺序。每个分区的偏移量各自计数。',
-        '消费者读取消息，读取不会删除消息。消费组 `billing` 的两个消费者各分到一个分区。消费组会提交（即保存）下一个要读的偏移量：▲。',
+        '消费者读取消息，读取不会删除消息。消费组（也称消费者组）`billing` 的两个消费者各分到一个分区。消费组会提交（即保存）下一个要读的偏移量：▲。',
         'Broker 可能发生故障，所以现在每个分区保存三份，称为副本。Leader 接收新消息，Follower 从它拉取。跟得上的副本是同步副本（ISR），可以接替 Leader。',
         'ZooKeeper 不保存消息。它用称为 Znode 的小条目登记哪些 Broker 存活、谁是各分区的 Leader，以及谁是负责选出这些 Leader 的控制器。',
       ].join('\n'),
@@ -181,11 +181,11 @@ export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
     title: ['Consumer groups and rebalances', '消费组与再平衡'],
     look: [
       'Two consumers in the group `billing` share the three partitions of `orders`. Watch their partitions, and how many records each has read.',
-      '消费组 `billing` 的两个消费者分担 `orders` 的三个分区。请观察它们的分区，以及各自已读的消息数。',
+      '消费组（也称消费者组）`billing` 的两个消费者分担 `orders` 的三个分区。请观察它们的分区，以及各自已读的消息数。',
     ],
     steps: [
       'Add a consumer to `billing`, and wait for the rebalance.\nAdd a consumer to a new group, such as `audit`.',
-      '向 `billing` 添加一个消费者，等待再平衡完成。\n向一个新的消费组（例如 `audit`）添加一个消费者。',
+      '向 `billing` 添加一个消费者，等待再平衡（也称再均衡）完成。\n向一个新的消费组（例如 `audit`）添加一个消费者。',
     ],
   }),
   offsets: texts({
