@@ -1,6 +1,6 @@
 /** What the lab's page computes from a picture. */
 import type { SampleProducer } from './lab.ts';
-import type { LabGroup, LabPartition, LabPicture, LabWait, LabZnode } from './lab-picture.ts';
+import type { LabGroup, LabKeeper, LabPartition, LabPicture, LabWait, LabZnode } from './lab-picture.ts';
 import type { Candidate } from './lessons.ts';
 
 /** The part of a picture that concerns one topic. */
@@ -114,6 +114,14 @@ export function voteText({ epoch, zxid, id }: Candidate): string {
 
 export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
+}
+
+/** Until a new leader serves, another server may still believe that it leads. That one has fewer votes. */
+export function leaderOf(keepers: readonly LabKeeper[]): LabKeeper | undefined {
+  const votesFor = ({ id }: LabKeeper): number => keepers.filter(({ peer }) => peer?.vote?.id === id).length;
+  return keepers
+    .filter(({ peer, isReplaced }) => peer?.state === 'LEADING' && !isReplaced)
+    .sort((a, b) => votesFor(b) - votesFor(a))[0];
 }
 
 export interface ZnodeBranch {

@@ -25,6 +25,7 @@ export interface TerminalHint {
     | 'tooManyPartitions'
     | 'noFiles'
     | 'noChroot'
+    | 'chrootInPath'
     | 'comment'
     | 'timedOut'
     | 'stickyPartition'

@@ -98,7 +98,8 @@ export interface LabState extends Pick<Subject, 'revealed'> {
   readonly lesson: LessonId | null;
 }
 
-const name = v.pipe(v.string(), v.minLength(1), v.maxLength(249));
+/** Spaces around a name are invisible, so `billing ` would look like `billing`. */
+const name = v.pipe(v.string(), v.trim(), v.minLength(1), v.maxLength(249));
 
 /** The calls that only `streamkeeper lab` serves. */
 export const labCalls = {

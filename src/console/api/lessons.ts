@@ -135,10 +135,11 @@ export interface LagSample {
   readonly lag: number;
 }
 
-/** The numbers of voting servers that were available when a write was sent, and when it was acknowledged. */
+/** The numbers of voting servers that were available when a write was sent, meanwhile, and when it was acknowledged. */
 export interface CommittedWrite {
   readonly path: string;
   readonly votersAtSend: number;
+  readonly fewestVoters: number;
   readonly votersAtReply: number;
   readonly waitedMs: number;
 }

@@ -37,11 +37,7 @@ function Admitted() {
   useLayoutEffect(() => {
     document.documentElement.lang = shown;
   }, [shown]);
-  return (
-    <Loaded reading={about}>
-      {(data) => <Frame key={shown} about={data} onLanguage={switchLanguage} />}
-    </Loaded>
-  );
+  return <Loaded reading={about}>{(data) => <Frame about={data} onLanguage={switchLanguage} />}</Loaded>;
 }
 
 function TokenForm({ onGiven }: { onGiven(): void }) {

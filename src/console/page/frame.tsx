@@ -4,7 +4,7 @@ import { allViews } from './all-views.ts';
 import { type Address, href, useAddress } from './common/address.ts';
 import { failureOf } from './common/calls.ts';
 import { AboutContext } from './common/hooks.ts';
-import { texts } from './common/language.ts';
+import { language, texts } from './common/language.ts';
 import { pageLab } from './common/page-lab.ts';
 import type { View } from './common/view.ts';
 import { SlowTimeNotice } from './slow-time-notice.tsx';
@@ -128,7 +128,12 @@ export function Frame({ about, onLanguage }: { about: About; onLanguage(): void 
       <main ref={main} tabIndex={-1}>
         {pageLab && view?.name !== 'lab' && <SlowTimeNotice simulation={pageLab.simulation} />}
         {view && isServed(view, about) ? (
-          <ErrorBoundary key={view.name} view={view} address={address} />
+          // Views cache rendered text, so another language mounts them again. The lab would lose a lesson's result.
+          <ErrorBoundary
+            key={view.name === 'lab' ? view.name : `${view.name} ${language()}`}
+            view={view}
+            address={address}
+          />
         ) : (
           <Unknown needs={view?.needs} />
         )}

@@ -45,6 +45,8 @@ export class LabCluster {
   readonly pictures: Pictures;
   /** In the lab's file, time slows while a message of these kinds travels. */
   slowMessages: readonly MessageKind[] = [];
+  /** Called after each action of the user on a server. */
+  onControl: (() => void) | undefined;
   private readonly deps: LabClusterDependencies;
   private readonly kit: ClusterGeneration;
   private readonly servers: readonly ServerControl[];
@@ -80,7 +82,10 @@ export class LabCluster {
       producers: () => this.producers.map((producer) => producer.describe()),
       consumers: () => [...this.consumers.values()].map((consumer) => consumer.picture()),
     });
-    nodes.events.onEvent = (event) => this.pictures.onEvent(event);
+    nodes.events.onEvent = (event) => {
+      this.pictures.onEvent(event);
+      if (event.type === 'topic-deleted') this.closeConsumersOf(event.topic);
+    };
     this.actions.subscribe(nodes.events.onEvent);
   }
 
@@ -167,6 +172,7 @@ export class LabCluster {
     this.pictures.take();
     this.record({ action, target: { kind: role, id } });
     server.apply(action);
+    this.onControl?.();
   }
 
   /** Isolates a server as part of a lesson's starting state, which is not an action of the user. */
@@ -195,6 +201,15 @@ export class LabCluster {
     this.record({ action: kill ? 'kill-consumer' : 'remove-consumer', consumer: name });
     if (kill) consumer.kill();
     else void consumer.close();
+  }
+
+  /** The picture has no place for the consumers of a deleted topic, so the user could not remove them. */
+  private closeConsumersOf(topic: string): void {
+    for (const [name, consumer] of this.consumers) {
+      if (consumer.describe().topic !== topic) continue;
+      this.consumers.delete(name);
+      void consumer.close();
+    }
   }
 
   /** Creates a process for a client of any kind. A reset kills it. With `producer`, it is drawn among the producers. */

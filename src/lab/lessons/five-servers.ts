@@ -79,19 +79,23 @@ export const write: Lesson<'write'> = async (cluster) => {
   const { sessionId } = client;
   const writes: CommittedWrite[] = [];
   let sent = 0;
-  let waiting = 0;
+  const waiting = new Set<{ fewestVoters: number }>();
+  cluster.onControl = () => {
+    for (const each of waiting) each.fewestVoters = Math.min(each.fewestVoters, availableVoters(cluster));
+  };
   const send = async (path: string): Promise<void> => {
     const [votersAtSend, sentMs] = [availableVoters(cluster), env.clock.monotonicMs()];
-    waiting++;
+    const meanwhile = { fewestVoters: votersAtSend };
+    waiting.add(meanwhile);
     cluster.pictures.sessions.setFailure(sessionId, null);
     try {
       await client.create(path);
       const waitedMs = Math.round(env.clock.monotonicMs() - sentMs);
-      writes.push({ path, votersAtSend, votersAtReply: availableVoters(cluster), waitedMs });
+      writes.push({ path, votersAtSend, ...meanwhile, votersAtReply: availableVoters(cluster), waitedMs });
     } catch (error) {
       cluster.pictures.sessions.setFailure(sessionId, `${path}: ${errorMessage(error)}`);
     } finally {
-      waiting--;
+      waiting.delete(meanwhile);
     }
   };
   return {
@@ -103,12 +107,16 @@ export const write: Lesson<'write'> = async (cluster) => {
       },
     },
     async check() {
-      if (!writes.some(({ votersAtSend }) => votersAtSend === QUORUM)) return { missing: 'writeWithThree' };
+      if (!writes.some(hadExactlyQuorum)) return { missing: 'writeWithThree' };
       if (writes.some(({ votersAtSend }) => votersAtSend < QUORUM)) return { findings: { writes } };
-      return { missing: waiting > 0 ? 'thirdAck' : 'waitingWrite' };
+      return { missing: waiting.size > 0 ? 'thirdAck' : 'waitingWrite' };
     },
   };
 };
+
+function hadExactlyQuorum({ votersAtSend, fewestVoters, votersAtReply }: CommittedWrite): boolean {
+  return [votersAtSend, fewestVoters, votersAtReply].every((voters) => voters === QUORUM);
+}
 
 /** Server 3 leads. The client keeps one session on server 1, because each new session would be a write too. */
 async function startWithWriter(cluster: LabCluster): Promise<{ client: ZooKeeperClient; env: Env }> {

@@ -24,6 +24,7 @@ export class Keepers {
   private readonly zxids = new Map<number, string>();
   private readonly lastVotes = new Map<number, LastVote>();
   private lastElected: number | undefined;
+  private lastEpoch = 0;
   private isDecided = false;
 
   constructor(nodes: Nodes, voters: readonly number[]) {
@@ -41,6 +42,7 @@ export class Keepers {
     const server = event.server.id;
     if (event.type === 'role-changed' && event.role === 'leader') {
       this.lastElected = server;
+      this.lastEpoch = event.epoch ?? 0;
       this.isDecided = true;
     } else if (this.isDecided && (event.cause === 'leader-lost' || event.cause === 'quorum-lost')) {
       this.voteChanges = [];
@@ -70,7 +72,8 @@ export class Keepers {
       mode,
       isVoter: this.voters.includes(id),
       peer: member === undefined ? null : this.peerOf(id, member),
-      isReplaced: mode === 'leader' && id !== this.lastElected,
+      // A leader that restarts quickly can win with its old votes, and then waits for followers until `initLimit`.
+      isReplaced: member?.state === 'LEADING' && member.epoch < this.lastEpoch,
       zxid: this.zxids.get(id) ?? null,
     };
   }

@@ -24,7 +24,7 @@ export interface Command {
   main(args: readonly string[], env: ToolEnv, readLine: ReadLine, addresses: Addresses): Promise<unknown>;
 }
 
-const zkCli: Command = {
+export const zkCli: Command = {
   name: 'zkCli.sh',
   readsInput: true,
   failure: messageOnly,

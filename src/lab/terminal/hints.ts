@@ -3,7 +3,7 @@ import { closestWord } from '../../base/closest-word.ts';
 import { COMMAND_NAMES } from '../../cli/zk-shell/shell.ts';
 import { MAX_PARTITIONS, type TerminalHint } from '../../console/api/lab-terminal.ts';
 import { type Addresses, USUAL_PORTS } from './addresses.ts';
-import { COMMANDS, findCommand, scriptName, zkServer, zooKeeperShell } from './commands.ts';
+import { COMMANDS, findCommand, scriptName, zkCli, zkServer, zooKeeperShell } from './commands.ts';
 import { lineOf } from './shell-line.ts';
 
 const SERVER_SCRIPT = /^(?:(?:kafka|zookeeper)-server-(?:start|stop)|kill|systemctl)\.sh$/;
@@ -119,10 +119,19 @@ export function withoutChroot(words: readonly string[]): { words: readonly strin
     : { words: zookeeper.wordsWith(hosts), chroot };
 }
 
+/** Recognizes the shell's error for a path below the chroot that a tutorial gives Kafka. */
+export function missingChrootHint(error: string): TerminalHint | undefined {
+  const [, subject] = /^Node does not exist: (\/kafka(?=\/|$)|\/[^/]+(?=\/brokers\b))/.exec(error) ?? [];
+  return subject === undefined ? undefined : { code: 'chrootInPath', subject };
+}
+
 /** Advice for a command that runs, but with another result than tutorials show. */
 export function adviceFor(words: readonly string[], isProducer: boolean): TerminalHint | undefined {
   const fileOption = FILE_OPTIONS.find((name) => optionIn(words, name) !== undefined);
   if (fileOption !== undefined) return { code: 'noFiles', subject: `--${fileOption}` };
+  const isShell = [zkCli, zooKeeperShell].some((shell) => shell === findCommand(words[0] ?? ''));
+  if (words.some((word) => /:\d+\/kafka$/.test(word)) && isShell)
+    return { code: 'chrootInPath', subject: '/kafka' };
   return !isProducer || words.some((word) => PARTITIONING.test(word))
     ? undefined
     : { code: 'stickyPartition' };

@@ -8,6 +8,7 @@ import { type Tls, TlsError } from '../../env/tls.ts';
 import type { ClientProcess } from '../cluster/sample-clients.ts';
 import type { Addresses } from './addresses.ts';
 import type { Command } from './commands.ts';
+import { missingChrootHint } from './hints.ts';
 import { UnsupportedPatternError } from './re2-regexp.ts';
 import type { Screen } from './screen.ts';
 
@@ -182,6 +183,8 @@ export class Job {
         const text = describeFailure(line);
         this.screen?.error(text);
         this.explainTimeout(text);
+        const hint = missingChrootHint(text);
+        if (hint !== undefined) this.screen?.hint(hint);
       },
       write: (data) => this.screen?.write(data.toString()),
       input: (signal) => this.input(signal),

@@ -6,7 +6,7 @@ const PROMPT =
 /** A bare `#` before a script is either root's prompt or a comment, so the user has to decide. */
 const ROOT_PROMPT =
   /^\s*#(?=\s*(?:[\w.${}/-]*\/)?(?:[\w-]+\.sh(?:\s|$)|kafka-[\w-]+\s+-|zkCli\b|zookeeper-shell\b))/;
-const ZKCLI_PROMPT = /^\s*\[zk: [^\]]*\]\s*/;
+const ZKCLI_PROMPT = /^\s*\[zk(?:shell)?: [^\]]*\]\s*/;
 /** The directory of the command, in any system's notation. */
 const DIRECTORY = /^[^\s#'"]*[/\\](?=\w)/;
 const TOKEN =

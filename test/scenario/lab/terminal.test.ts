@@ -200,6 +200,15 @@ test('pasted lines go to the shell or to the running command, in order', async (
   );
 });
 
+test("the shell drops the prompt of ZooKeeper's guide, and explains a path with Kafka's chroot", async () => {
+  const tab = await openTab();
+  assert.match(await tab.run('zookeeper-shell.sh localhost:2181/kafka ls /brokers'), /\[chrootInPath\]/);
+  await tab.run('zkCli.sh');
+  assert.match(await tab.run('[zkshell: 8] ls /zookeeper'), /^\[config, quota\]$/m);
+  assert.match(await tab.run('ls /kafka/brokers/ids'), /does not exist.*\n\[chrootInPath\]$/);
+  assert.match(await tab.run('ls /other'), /does not exist: \/other$/);
+});
+
 test('a command sees no file or variable of this machine', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'lab-terminal-'));
   const file = join(directory, 'client.properties');

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { MAX_SAMPLE_CONSUMERS } from '../../../../src/console/api/lab.ts';
 import { voteText } from '../../../../src/console/api/lab-display.ts';
 import { PAGE_LAB } from '../../../../src/console/api/lab-simulation.ts';
 import { until } from '../../../../tools/until.ts';
@@ -47,6 +48,21 @@ async function watchRecords({ page }: PageVisit, folder: string): Promise<string
   return `no consumer past the high watermark in ${frames} frames, ${uncommitted} with uncommitted records`;
 }
 
+async function exceedAndRemoveConsumers(visit: PageVisit): Promise<void> {
+  const { page } = visit;
+  const { caller } = labCallsOf(visit);
+  while ((await caller.call('lab.state', {})).consumers.length < MAX_SAMPLE_CONSUMERS)
+    await caller.call('lab.addConsumer', {});
+  await page.getByRole('button', { name: '中文' }).click();
+  await page.getByRole('button', { name: '添加消费者' }).click();
+  await page.getByRole('alert').filter({ hasText: '请先移除一个' }).waitFor();
+  await page.getByRole('button', { name: 'English' }).click();
+  const remove = page.getByRole('button', { name: 'Remove consumer-1', exact: true });
+  await remove.press('Enter');
+  await remove.waitFor({ state: 'detached' });
+  await page.locator('.lab-groups:focus').waitFor();
+}
+
 async function stepThroughElection(visit: PageVisit, folder: string): Promise<string> {
   const { page, look } = visit;
   const { caller, cause } = labCallsOf(visit);
@@ -86,6 +102,9 @@ async function stepThroughElection(visit: PageVisit, folder: string): Promise<st
   await press('Check');
   await page.locator('.lesson-completed').waitFor();
   await look('elected');
+  await press('中文');
+  await page.locator('.lesson-rule', { hasText: /\p{Script=Han}/u }).waitFor();
+  await press('English');
   await page.goto(visit.url);
   assert.match(await page.locator('option[value="fiveServers"]').innerText(), /✓/);
   return `the events' votes in each of ${steps} steps`;
@@ -125,7 +144,9 @@ export const labPictureScenario: Scenario = {
       const folder = join(toolbox.root, FOLDER);
       await visit.page.setViewportSize(SCREEN);
       await visit.page.goto(visit.url);
-      const result = `${await watchRecords(visit, folder)}; ${await stepThroughElection(visit, folder)}`;
+      const records = await watchRecords(visit, folder);
+      await exceedAndRemoveConsumers(visit);
+      const result = `${records}; ${await stepThroughElection(visit, folder)}`;
       await writeInTerminal(visit, folder);
       return `${result}; ${FOLDER}`;
     }),

@@ -100,7 +100,7 @@ const ACTIONS: Readonly<Record<Exclude<Of<'lab-action'>['action'], 'skip'>, stri
   'kill-consumer': '杀死',
 };
 
-/** The Chinese form of {@link describeEvent}. */
+/** The Chinese form of {@link describeEvent}, without the `detail` that a server has written in English. */
 export function describeInChinese(event: ClusterEvent): string {
   const broker = 'broker' in event && event.broker !== null ? `Broker ${event.broker}` : '某个 Broker';
   const reason = event.type === 'server-started' ? null : REASONS[event.cause]?.replace('@', broker);
@@ -186,9 +186,9 @@ function clientReasonText({ clientReason }: Of<'rebalance-started'>): string | u
   return clientReason && (CLIENT_REASONS.get(clientReason) ?? `客户端给出的原因为“${clientReason}”`);
 }
 
-function roleText({ role, leader, epoch, detail }: Of<'role-changed'>): string {
+function roleText({ role, leader, epoch }: Of<'role-changed'>): string {
   const ofLeader = leader !== null && role !== 'leader' && `Leader 为服务器 ${leader}`;
-  return `${ROLES[role]}${aside([ofLeader, epoch !== null && `epoch ${epoch}`, detail])}`;
+  return `${ROLES[role]}${aside([ofLeader, epoch !== null && `epoch ${epoch}`])}`;
 }
 
 function aside(parts: readonly (string | false | null | undefined)[]): string {

@@ -27,7 +27,12 @@ import { t } from './texts.ts';
 const MAX_LINKS = 3;
 
 export function Sentence({ event }: { event: ClusterEvent }) {
-  return <Text>{language() === 'zh' ? describeInChinese(event) : describeEvent(event)}</Text>;
+  if (language() === 'en') return <Text>{describeEvent(event)}</Text>;
+  return (
+    <span title={'detail' in event ? event.detail : undefined}>
+      <Text>{describeInChinese(event)}</Text>
+    </span>
+  );
 }
 
 interface Context {

@@ -1,4 +1,4 @@
-import { SKIP_MS } from '../../../api/lab.ts';
+import { MAX_SAMPLE_CONSUMERS, SKIP_MS } from '../../../api/lab.ts';
 import { INTRODUCTION_STEPS } from '../../../api/lessons.ts';
 import type { Address } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
@@ -7,7 +7,7 @@ import { pageLab } from '../../common/page-lab.ts';
 import { time } from '../../ui/format.ts';
 import { ChangeButton } from '../../ui/forms.tsx';
 import { Facts } from '../../ui/layout.tsx';
-import { Loaded, Trouble } from '../../ui/notices.tsx';
+import { Loaded } from '../../ui/notices.tsx';
 import { change } from '../events/place.ts';
 import { Sentence } from '../events/rows.tsx';
 import { t as events } from '../events/texts.ts';
@@ -15,6 +15,7 @@ import { Timeline } from '../timeline/timeline.tsx';
 import { type Act, ActContext } from './common/act.ts';
 import { useOnMessage, useRewoundMs } from './common/frame.ts';
 import { t } from './common/texts.ts';
+import { LabTrouble } from './common/trouble.tsx';
 import { Lessons } from './lessons/lessons.tsx';
 import { LabPictureView } from './picture/lab-picture.tsx';
 import { LabTerminal } from './terminal/terminal.tsx';
@@ -84,7 +85,10 @@ function RunningLab({ query }: Pick<Address, 'query'>) {
           <p>{t.resetHint}</p>
         </ChangeButton>
       </div>
-      <Trouble failure={action.failure ?? skip.failure} />
+      <LabTrouble
+        failure={action.failure ?? skip.failure}
+        texts={{ TOO_MANY: t.tooManyConsumers(MAX_SAMPLE_CONSUMERS) }}
+      />
       <Loaded reading={state}>
         {(current) => (
           <div class="lab-columns">

@@ -91,5 +91,9 @@ export const t = texts({
   remove: ['Remove', '移除'],
   group: ['Group', '消费组'],
   addConsumer: ['Add a consumer', '添加消费者'],
+  tooManyConsumers: [
+    (n: number) => `The lab runs at most ${n} sample consumers. Remove one first.`,
+    (n: number) => `实验室最多运行 ${n} 个示例消费者。请先移除一个。`,
+  ],
   connect: ['Connect your own clients', '连接你自己的客户端'],
 });

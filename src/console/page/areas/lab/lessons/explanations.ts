@@ -51,8 +51,8 @@ const t = texts({
       `服务器 ${e.leader} 成为 epoch ${e.epoch} 的 Leader。它凭 zxid 胜过 ID 更大的服务器，又凭 ID 胜过 zxid 相同的服务器。第 8 次写入没有丢失。`,
   ],
   waited: [
-    'With three of five servers, a write was committed at once. With fewer, it waited until a third server acknowledged it.',
-    '五台中有三台可用时，写入立即提交；少于三台时，写入一直等到第三台服务器确认。',
+    'Three of five servers were enough to commit a write. A write that was sent to fewer waited until a third server acknowledged it.',
+    '五台中有三台可用，就足以提交写入；少于三台时发出的写入，一直等到第三台服务器确认。',
   ],
   writeRule: [
     'The leader gives a write its zxid, and proposes it. Each server logs it, and acknowledges. The leader commits when more than half have, itself included, and does not wait for the rest. A leader without a quorum steps down: within a tick if its followers disconnect, or after syncLimit ticks if they are silent.',
@@ -294,9 +294,12 @@ const EXPLANATIONS: { readonly [Id in LessonId]: (findings: Of<Id>) => Explanati
     happened: [t.waited],
     table: table(
       t.writeTitles,
-      writes.map(({ path, votersAtSend, votersAtReply, waitedMs }) => [
+      writes.map(({ path, votersAtSend, fewestVoters, votersAtReply, waitedMs }) => [
         path,
-        [...new Set([votersAtSend, votersAtReply])].map((voters) => `${voters}/5`).join(' → '),
+        [votersAtSend, fewestVoters, votersAtReply]
+          .filter((voters, at, all) => voters !== all[at - 1])
+          .map((voters) => `${voters}/5`)
+          .join(' → '),
         `${waitedMs} ms`,
       ]),
     ),

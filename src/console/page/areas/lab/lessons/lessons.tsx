@@ -14,6 +14,7 @@ import { useAction } from '../../../common/hooks.ts';
 import { Trouble } from '../../../ui/notices.tsx';
 import { Text } from '../../../ui/text.tsx';
 import { useIsPaused } from '../common/frame.ts';
+import { LabTrouble } from '../common/trouble.tsx';
 import { type Explanation, explain } from './explanations.ts';
 import { ACTIONS, INSTRUCTIONS } from './instructions.ts';
 import { Introduction } from './introduction.tsx';
@@ -169,7 +170,7 @@ function Controls({ lesson, hasNextStep, onAction, onCompleted, onChoose }: Cont
           {hasNextStep ? ACTION_LABELS.nextStep : t.check}
         </button>
       </div>
-      <Trouble failure={failure} />
+      <LabTrouble failure={failure} texts={{ TOO_MANY: t.tooManyActions, TIMED_OUT: t.noResponse }} />
       <div class="stack lesson-result" role="status" ref={status}>
         {isActing && isPaused && <p class="warn">{t.paused}</p>}
         {result !== null && 'action' in result && result.action !== 'nextStep' && (

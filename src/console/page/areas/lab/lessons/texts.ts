@@ -4,6 +4,14 @@ import { texts } from '../../../common/language.ts';
 export const t = texts({
   lessons: ['Lessons', '课程'],
   lesson: ['Lesson', '选择课程'],
+  tooManyActions: [
+    'This lesson allows no more actions. Start it again.',
+    '本课的操作次数已达上限。请重新开始本课。',
+  ],
+  noResponse: [
+    'The cluster did not respond. Restart, resume or heal its servers, or start the lesson again.',
+    '集群没有响应。请重启、恢复服务器或解除隔离，或者重新开始本课。',
+  ],
   newHere: ['New to Kafka and ZooKeeper?', '初次接触 Kafka 和 ZooKeeper？'],
   offer: [
     'The introduction builds up this picture in six short steps.',
@@ -111,12 +119,12 @@ export const MISSING: Readonly<Record<Missing, string>> = texts({
     '服务器 2 没有胜过 zxid 较旧的服务器。请重新开始，先杀死服务器 3，再解除服务器 4 的隔离。',
   ],
   writeWithThree: [
-    'No write was committed while exactly three servers were available. Pause servers 4 and 5, and send one.',
-    '还没有在恰好三台服务器可用时提交的写入。请暂停服务器 4 和 5，然后发送写请求。',
+    'No write has had exactly three servers available from start to finish. With only servers 4 and 5 paused, send one and let it complete.',
+    '还没有哪次写入自始至终恰好有三台服务器可用。请只暂停服务器 4 和 5，发送写请求，并等它完成。',
   ],
   waitingWrite: [
-    'No write has waited for a quorum. Pause server 2 too, and send one.',
-    '还没有写入等待过多数派。请再暂停服务器 2，然后发送写请求。',
+    'No write was sent while fewer than three servers were available. Pause server 2 too, and send one.',
+    '还没有在少于三台服务器可用时发出的写入。请再暂停服务器 2，然后发送写请求。',
   ],
   thirdAck: ['A write is still waiting. Resume a server.', '仍有写入在等待。请恢复一台服务器。'],
   sharedRecords: [

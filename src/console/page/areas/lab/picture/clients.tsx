@@ -62,7 +62,11 @@ export function ConsumerControls({ consumer: { name, perSecond, failure } }: { c
             type="button"
             class={kill ? 'destructive' : undefined}
             aria-label={`${kill ? t.kill : t.remove} ${name}`}
-            onClick={() => act(() => call('lab.removeConsumer', { name, kill }))}
+            onClick={({ currentTarget }) => {
+              // The button is about to disappear, and would take the keyboard's focus with it.
+              currentTarget.closest<HTMLElement>('.lab-groups')?.focus({ preventScroll: true });
+              act(() => call('lab.removeConsumer', { name, kill }));
+            }}
           >
             {kill ? t.kill : t.remove}
           </button>

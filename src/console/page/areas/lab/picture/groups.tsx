@@ -34,7 +34,7 @@ export function Groups({ picture }: { picture: LabPicture }) {
       }),
     );
   return (
-    <section class="lab-groups">
+    <section class="lab-groups" tabIndex={-1}>
       <div class="row lab-title" data-anchor={OTHER_CLIENTS.consumers}>
         <h2>{common.groups}</h2>
       </div>
@@ -42,7 +42,8 @@ export function Groups({ picture }: { picture: LabPicture }) {
         class="row"
         onSubmit={(event) => {
           event.preventDefault();
-          act(() => call('lab.addConsumer', { group: name, topic: subject.topics[0] }));
+          if (name.trim() === '') setName('');
+          else act(() => call('lab.addConsumer', { group: name, topic: subject.topics[0] }));
         }}
       >
         <TextInput aria-label={t.group} text={name} onText={setName} required />

@@ -2,13 +2,13 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type CommandSubject, MAX_TABS } from '../../../../api/lab-terminal.ts';
 import { call } from '../../../common/calls.ts';
 import { useAction } from '../../../common/hooks.ts';
-import { Trouble } from '../../../ui/notices.tsx';
+import { LabTrouble } from '../common/trouble.tsx';
 import { CommandLine } from './command-line.tsx';
 import { Output } from './output.tsx';
 import { t } from './texts.ts';
 import { useTerminal } from './use-terminal.ts';
 
-/** A reset, a lesson and another language mount the terminal again. */
+/** A reset and a lesson mount the terminal again. */
 let wasOpen = false;
 let reportedSubject: string | undefined;
 
@@ -91,7 +91,7 @@ export function LabTerminal({ onSubject }: { onSubject(subject: CommandSubject):
           <span class="faint">{t.intro}</span>
         )}
       </div>
-      {isOpen && <Trouble failure={action.failure ?? failure} />}
+      {isOpen && <LabTrouble failure={action.failure ?? failure} texts={{ TOO_MANY: t.tooMany }} />}
       {isShown && (
         <>
           <Output key={tab} lines={view.lines} onSuggestion={setText} onClick={focus} />

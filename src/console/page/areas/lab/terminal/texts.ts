@@ -1,4 +1,4 @@
-import { MAX_PARTITIONS, type TerminalHint } from '../../../../api/lab-terminal.ts';
+import { MAX_LINES, MAX_PARTITIONS, MAX_TABS, type TerminalHint } from '../../../../api/lab-terminal.ts';
 import { texts } from '../../../common/language.ts';
 
 export const t = texts({
@@ -13,6 +13,10 @@ export const t = texts({
   interrupt: ['Stops the running command', '停止正在运行的命令'],
   output: ['Terminal output', '终端输出'],
   input: ['Command line', '命令行'],
+  tooMany: [
+    `The terminal allows ${MAX_TABS} tabs, each with ${MAX_LINES} waiting lines. Close a tab, enter fewer lines, or press Ctrl-C.`,
+    `终端最多有 ${MAX_TABS} 个标签页，每个最多有 ${MAX_LINES} 行等待执行。请关闭标签页、减少输入的行数，或按 Ctrl-C。`,
+  ],
   paused: [
     'The command waits, because the time is paused. Press Run.',
     '时间已暂停，命令正在等待。请点击“继续运行”。',
@@ -75,9 +79,9 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
   ],
   serverDown: [
     (address: string) =>
-      `No server is running at ${address}. Start it, reset the lab, or press Ctrl-C and use another server. In the lab, only the port selects a server.`,
+      `No server is running at ${address}. Start it, reset the lab, or press Ctrl-C and use another server.`,
     (address: string) =>
-      `${address} 上没有正在运行的服务器。请启动它、重置实验室，或按 Ctrl-C 后改用另一台。在实验室中，只有端口决定连接哪台服务器。`,
+      `${address} 上没有正在运行的服务器。请启动它、重置实验室，或按 Ctrl-C 后改用另一台。`,
   ],
   tooManyPartitions: [
     () => `In the lab, a topic can have at most ${MAX_PARTITIONS} partitions.`,
@@ -94,6 +98,11 @@ export const hints: Readonly<Record<TerminalHint['code'], (subject: string) => s
   noChroot: [
     (chroot: string) => `In the lab, Kafka's znodes are at the root, so ${chroot} is left out.`,
     (chroot: string) => `在实验室中，Kafka 的 Znode 位于根路径下，因此已省略 ${chroot}。`,
+  ],
+  chrootInPath: [
+    (chroot: string) =>
+      `The lab's Kafka has no chroot, so its znodes are at the root. To see them, leave out ${chroot}.`,
+    (chroot: string) => `实验室的 Kafka 没有 chroot，它的 Znode 位于根路径下。要查看它们，请去掉 ${chroot}。`,
   ],
   timedOut: [
     () =>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { ZooKeeperPanel } from '../../../../api/lab.ts';
-import { quorumOf, shortZxid } from '../../../../api/lab-display.ts';
+import { leaderOf, quorumOf, shortZxid } from '../../../../api/lab-display.ts';
 import type { LabKeeper, LabPicture } from '../../../../api/lab-picture.ts';
 import { Waits } from '../common/waits.tsx';
 import { Ring } from './ring.tsx';
@@ -25,7 +25,7 @@ const PANELS: Readonly<Record<ZooKeeperPanel, (picture: LabPicture) => Component
 /** The servers on a ring, their clients below it, and the panels of the subject beside it. */
 export function ZooKeeperView({ picture }: { picture: LabPicture }) {
   const { keepers, subject, znodes, sessions } = picture;
-  const leader = keepers.find(({ peer, isReplaced }) => peer?.state === 'LEADING' && !isReplaced);
+  const leader = leaderOf(keepers);
   const panels = new Set(subject.panels ?? DEFAULT_PANELS);
   if (znodes.length > 0) panels.add('znodes');
   return (
