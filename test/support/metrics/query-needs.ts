@@ -15,6 +15,7 @@ interface Grouping {
   readonly of: Need;
 }
 
+/** Any binary operator. Both sides of `or` are required too, so that neither can name a missing series. */
 interface Join {
   readonly join: readonly [Need, Need];
   /** Without it, on all labels. */
@@ -27,7 +28,7 @@ type Node = ReturnType<typeof parser.parse>['topNode'];
 
 /** These change labels in ways that a requirement cannot express. */
 const UNKNOWN =
-  /^(Without|Ignoring|GroupLeft|GroupRight|Or|CountValues|Label(Replace|Join)|HistogramQuantile|Absent.*|Quoted.*)$/;
+  /^(Without|Ignoring|GroupLeft|GroupRight|CountValues|Label(Replace|Join)|HistogramQuantile|Absent.*|Quoted.*)$/;
 
 /** Throws if the text is not PromQL or selects no series. */
 export function needOf(expr: string): Need {
