@@ -6,6 +6,8 @@ const text = fc.oneof(
   fc.string({ unit: 'binary' }),
   fc.string({ unit: fc.constantFrom(...'{}[]",:\\ \r\n\0\ufeff\u2028', 'null') }),
   fc.json({ maxDepth: 1 }),
+  fc.string({ unit: fc.constantFrom(...`'''=+-@＝;,"\t\r\n \u200ba`) }),
+  fc.constantFrom('1.5E+10', '1,8E+18', '18000000000000000007', '007', 'value'),
 );
 const bytes = fc.oneof(
   fc.constant(null),
@@ -17,7 +19,7 @@ const header = fc
   .map(([key, value]) => ({ key, value }));
 const timestamp = fc.oneof(...[8n, 41n, 53n, 62n].map((bits) => fc.bigInt(0n, 2n ** bits)));
 
-/** Arbitrary records for partitions 0 to 2, with nulls, binary data, repeated headers and timestamps of any size. */
+/** Arbitrary records for partitions 0 to 2, with nulls, binary data, formulas, repeated headers and timestamps of any size. */
 export const storedRecords = fc
   .tuple(fc.nat(2), timestamp, bytes, bytes, fc.array(header, { maxLength: 4 }))
   .map(([partition, time, key, value, headers]) => ({
