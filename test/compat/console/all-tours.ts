@@ -5,6 +5,7 @@ import { overviewTour } from './overview-tour.ts';
 import { pictureTour } from './picture-tour.ts';
 import { recordFormatsTour } from './record-formats-tour.ts';
 import { recordSearchTour } from './record-search-tour.ts';
+import { recordWritingTour } from './record-writing-tour.ts';
 import { recordsTour } from './records-tour.ts';
 import { schemasTour } from './schemas-tour.ts';
 import { timelineTour } from './timeline-tour.ts';
@@ -21,6 +22,7 @@ export const allTours: readonly Tour[] = [
   recordsTour,
   recordFormatsTour,
   recordSearchTour,
+  recordWritingTour,
 
   groupsTour,
   timelineTour,

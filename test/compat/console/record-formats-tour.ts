@@ -116,7 +116,7 @@ async function redriving(stage: Stage): Promise<void> {
   ] as const) {
     await button(action).click();
     assert.equal(await partition.inputValue(), '0');
-    await dialog.getByRole('textbox', { name: field, exact: true }).fill('store.orders');
+    await dialog.getByRole('textbox', { name: field, exact: true }).fill('store.payments');
     assert.equal(await partition.inputValue(), '');
     await button('Cancel').click();
   }

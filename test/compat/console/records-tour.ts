@@ -81,6 +81,10 @@ export const recordsTour: Tour = {
 
     await page.getByLabel('JavaScript expression').fill('');
     await field('Contains').fill('order-');
+    await page.keyboard.press('Enter');
+    await page.getByText('The first 50 matches').waitFor();
+    await button('Older').click();
+    await page.getByText('10 found on this page').waitFor();
     await button('Live').click();
     await page.getByText('Waiting for new records').waitFor();
     await producer.send({ topic, ...order(100) });

@@ -23,6 +23,7 @@ interface BrowseProps {
 export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
   const { selection, isFiltered } = choice;
   const [from, setFrom] = useState(first);
+  const [isFirstPage, setFirstPage] = useState(true);
   const [page, setPage] = useState<RecordPage>();
   const [isExporting, setExporting] = useState(false);
   const { isRunning, failure, start, stop } = useFollowing(
@@ -31,6 +32,7 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
   );
   const turn = (to: Origin) => {
     setFrom(to);
+    setFirstPage(false);
     start();
   };
   const isNewestFirst = first === 'newest' || (typeof first === 'object' && 'before' in first);
@@ -59,7 +61,7 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
           {page && (isFiltered || !page.isDone) && (
             <span>
               {!isRunning && !page.isDone && `${t.stopped} · `}
-              {t.scanned(count(page.records.length), count(page.scanned))}
+              {foundText(page, isFirstPage)}
               {!page.isDone && ` · ${t.left(count(page.left))}`}
             </span>
           )}
@@ -101,6 +103,13 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
       {isExporting && <ExportDialog choice={choice} page={page} onClose={() => setExporting(false)} />}
     </>
   );
+}
+
+/** A scan ends when its page is full, so only one that has read everything knows the number of matches. */
+function foundText({ records, scanned, left, isDone }: RecordPage, isFirstPage: boolean): string {
+  const found = count(records.length);
+  if (!isDone || (isFirstPage && left === 0)) return t.scanned(found, count(scanned));
+  return isFirstPage ? t.firstFound(found) : t.foundOnPage(found);
 }
 
 function ExportDialog({

@@ -53,7 +53,7 @@ export function ImportDialog({ topic, onEnd }: ImportProps) {
   const [records, setRecords] = useState<readonly FileRecord[]>([]);
   const [written, setWritten] = useState(0);
   const [isSending, setSending] = useState(false);
-  const run = useRef({ isClosed: false, written: 0, sending: Promise.resolve() }).current;
+  const run = useRef({ isClosed: false, isLeft: false, written: 0, sending: Promise.resolve() }).current;
   const reading = useAction();
   const read = async (file: File | undefined) => {
     setRecords([]);
@@ -90,20 +90,35 @@ export function ImportDialog({ topic, onEnd }: ImportProps) {
       run.written += written;
       setWritten(run.written);
       setRecords(left);
-      if (unwritten[0])
-        throw new Error(`${t.line} ${batch[unwritten[0].index]?.line}: ${unwritten[0].message}`);
+      const cause = unwritten.find(({ isBlameless }) => !isBlameless) ?? unwritten[0];
+      if (cause) throw new Error(`${t.line} ${batch[cause.index]?.line}: ${cause.message}`);
     }
   };
   const submit = (values: Readonly<Record<string, string | undefined>>) => {
     setSending(true);
-    const sending = send(values).finally(() => setSending(false));
-    // The dialog shows the error.
-    run.sending = sending.catch(() => undefined);
+    const all = run.written + records.length;
+    const ask = (event: Event) => event.preventDefault();
+    addEventListener('beforeunload', ask);
+    const sending = send(values).finally(() => {
+      setSending(false);
+      removeEventListener('beforeunload', ask);
+    });
+    // The dialog shows the error, unless the user has left. The browser's Back button cannot be held up by a question.
+    run.sending = sending
+      .then(
+        () => '',
+        (error: unknown) => failureOf(error).message,
+      )
+      .then((failure) => {
+        if (run.isLeft && run.written < all)
+          alert(`${t.importLeft(topic, count(run.written), count(all))} ${failure}`.trim());
+      });
     return sending;
   };
   useEffect(
     () => () => {
       run.isClosed = true;
+      run.isLeft = true;
     },
     [],
   );

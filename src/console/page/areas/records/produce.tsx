@@ -30,8 +30,17 @@ interface ProduceProps {
   onClose(): void;
 }
 
+/** A dead letter returns to its origin: a copy in its own topic would be redriven with it. */
+function proposedTarget(
+  topic: string,
+  record?: ShownRecord,
+): { topic: string; partition: number | undefined } {
+  return record?.origin ?? { topic, partition: record?.partition };
+}
+
 export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps) {
-  const [target, setTarget] = useState(topic);
+  const proposed = proposedTarget(topic, like);
+  const [target, setTarget] = useState(proposed.topic);
   const subjects = useRead('records.subjects', {});
   const schemas = useRead('records.schemasOf', { topic: target || topic });
   const [original] = useState(() => like && { key: draftOf(like.key), value: draftOf(like.value) });
@@ -55,6 +64,7 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
       schemas.data ?? (schemas.failure ? undefined : await call('records.schemasOf', { topic: to.topic }));
     const written = await call('records.produce', {
       ...to,
+      ...(like?.origin && { from: { topic, partition: like.partition, offset: like.offset } }),
       key: contentOf(draftFor('key', expected?.key)),
       value: contentOf(draftFor('value', expected?.value)),
       headers: headers.map((header) => ({ key: header.key, value: contentOf(header.value) })),
@@ -76,13 +86,21 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
         'text' in change && change.form === 'text' && !('form' in edits[part])
           ? { text: change.text }
           : change;
-      setEdits((before) => ({ ...before, [part]: { ...before[part], ...own } }));
+      // An empty key would send all such records to one partition. It needs the choice of Text.
+      const isErased =
+        part === 'key' && change.text === '' && draftFor(part, schemas.data?.key).form === 'text';
+      const edit: Partial<Draft> = isErased ? { form: 'none', text: undefined } : own;
+      setEdits((before) => ({ ...before, [part]: { ...before[part], ...edit } }));
     },
   });
   const isSameKey = JSON.stringify(edits.key) === JSON.stringify(original?.key);
   return (
     <FormDialog title={like ? t.edit : t.produce} verb={t.send} onSubmit={send} onClose={onClose}>
-      <TargetFields topic={topic} partition={isSameKey ? like?.partition : undefined} onTopic={setTarget} />
+      <TargetFields
+        topic={proposed.topic}
+        partition={isSameKey ? proposed.partition : undefined}
+        onTopic={setTarget}
+      />
       {schemas.failure && <p class="notice warn">{t.schemasUnknown}</p>}
       <Trouble failure={schemas.failure} onRetry={schemas.reload} />
       <DraftEditor none={t.noKey} rows={1} {...editor('key')} />
@@ -134,12 +152,13 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
 
 /** The fields of the dialog that sends a record unchanged. */
 export function ResendFields({ topic, record }: { topic: string; record: ShownRecord }) {
-  const [target, setTarget] = useState(topic);
+  const proposed = proposedTarget(topic, record);
+  const [target, setTarget] = useState(proposed.topic);
   const { data } = useRead('records.schemasOf', { topic: target || topic });
   return (
     <>
       <p>{t.againHint}</p>
-      <TargetFields topic={topic} partition={record.partition} onTopic={setTarget} />
+      <TargetFields {...proposed} onTopic={setTarget} />
       {(['key', 'value'] as const).map((part) => {
         const [expected, shown] = [data?.[part], record[part]];
         return (

@@ -54,6 +54,11 @@ export const t = texts({
     (found: string, scanned: string) => `${found} found in ${scanned} read`,
     (found: string, scanned: string) => `已读取 ${scanned} 条，找到 ${found} 条`,
   ],
+  firstFound: [
+    (found: string) => `The first ${found} matches`,
+    (found: string) => `前 ${found} 条匹配的消息`,
+  ],
+  foundOnPage: [(found: string) => `${found} found on this page`, (found: string) => `本页找到 ${found} 条`],
   left: [(left: string) => `${left} offsets to go`, (left: string) => `还剩 ${left} 个偏移量`],
   received: [(all: string) => `${all} received`, (all: string) => `已收到 ${all} 条`],
   skipped: [
@@ -242,6 +247,12 @@ export const t = texts({
   importInto: [(some: string) => `Import into ${some}`, (some: string) => `导入到 ${some}`],
   importSome: [(some: string) => `Import ${records(some)}`, (some: string) => `导入 ${some} 条消息`],
   imported: [(some: string) => `${records(some)} imported.`, (some: string) => `已导入 ${some} 条消息。`],
+  importLeft: [
+    (topic: string, written: string, all: string) =>
+      `The import into ${topic} stopped because you left its page: ${written} of ${records(all)} imported.`,
+    (topic: string, written: string, all: string) =>
+      `你已离开页面，导入到 ${topic} 的操作已停止：共 ${all} 条消息，已导入 ${written} 条。`,
+  ],
   file: ['File', '文件'],
   fileHint: [
     'NDJSON, JSON or CSV, from Export or streamkeeper consume --json.',

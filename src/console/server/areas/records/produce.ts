@@ -1,4 +1,5 @@
 import { bytesOfHex } from '../../../../base/hex.ts';
+import { BrokerError, KafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
 import { Producer } from '../../../../clients/kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../../../clients/kafka/producer/producer-options.ts';
 import type { ProducerRecord } from '../../../../clients/kafka/producer/state/producer-record.ts';
@@ -132,7 +133,11 @@ export async function importBatch(
   const failed = (index: number, error: unknown): Unwritten => {
     const failure = failureOf(error);
     if (failure === undefined) throw error;
-    return { index, message: failure.message };
+    const isBlameless =
+      error instanceof KafkaError &&
+      !(error instanceof BrokerError) &&
+      ['INVALID_RECORD', 'INVALID_TIMESTAMP'].includes(error.code);
+    return { index, message: failure.message, isBlameless };
   };
   const ready: ProducerRecord<Buffer, Buffer>[] = [];
   try {

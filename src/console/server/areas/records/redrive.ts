@@ -35,7 +35,18 @@ const idOf = (topic: string): string => `streamkeeper-redrive-${topic}`;
 const withoutIds = (reason: string): string =>
   reason.replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '…' : word));
 
+const placeOf = (record: StoredRecord): string => `${partitionKey(record)} at offset ${record.offset}`;
+
+/** Names the dead letter in the error of its send. */
+function sendError(record: StoredRecord, error: unknown): unknown {
+  const failure = failureOf(error);
+  return failure
+    ? new ConsoleError(failure.code, `${placeOf(record)} was not sent: ${failure.message}`)
+    : error;
+}
+
 interface Job {
+  readonly topicId: string;
   status: RedriveJob;
   readonly stopping: AbortController;
   ended?: Promise<void>;
@@ -60,8 +71,13 @@ export class Redrives {
     });
   }
 
-  of(topic: string): RedriveJob | null {
-    return this.jobs.get(topic)?.status ?? null;
+  /** The latest job, unless it belongs to a deleted topic of the same name. */
+  async of(topic: string, signal: AbortSignal): Promise<RedriveJob | null> {
+    const job = this.jobs.get(topic);
+    if (job === undefined || job.status.state === 'running') return job?.status ?? null;
+    // The outage or deletion that has failed a job must not hide that failure.
+    const topicId = await this.topicIdOf(topic, signal).catch(() => job.topicId);
+    return topicId === job.topicId ? job.status : null;
   }
 
   async *preview(order: Redrive, signal: AbortSignal): AsyncGenerator<RedrivePreview> {
@@ -99,10 +115,11 @@ export class Redrives {
   }
 
   /** The job continues after the page is closed. */
-  start(order: Redrive, until: Cursor): null {
+  async start(order: Redrive, until: Cursor, signal: AbortSignal): Promise<null> {
     const { jobs, deps } = this;
+    const topicId = await this.topicIdOf(order.topic, signal);
     deps.closing.throwIfAborted();
-    const running = [...jobs.keys()].filter((topic) => this.of(topic)?.state === 'running');
+    const running = [...jobs.keys()].filter((topic) => jobs.get(topic)?.status.state === 'running');
     if (running.includes(order.topic) || running.length >= MAX_RUNNING)
       throw new ConsoleError(
         'BUSY',
@@ -112,7 +129,11 @@ export class Redrives {
     for (const topic of jobs.keys())
       if (jobs.size >= MAX_KEPT && !running.includes(topic)) jobs.delete(topic);
     const stopping = new AbortController();
-    const job: Job = { status: { state: 'running', records: 0, progress: 0, failure: null }, stopping };
+    const job: Job = {
+      topicId,
+      status: { state: 'running', records: 0, progress: 0, failure: null },
+      stopping,
+    };
     const end = (change: Partial<RedriveJob>): void => {
       job.status = { ...job.status, ...change };
       // Releases the connections.
@@ -135,6 +156,11 @@ export class Redrives {
     job?.stopping.abort();
     await job?.ended;
     return null;
+  }
+
+  private async topicIdOf(topic: string, signal: AbortSignal): Promise<string> {
+    const topics = await this.deps.clusters.admin().describeTopics([topic], { signal });
+    return `${topics.get(topic)?.topicId}`;
   }
 
   private async run(order: Redrive, until: Cursor, job: Job): Promise<void> {
@@ -166,10 +192,9 @@ export class Redrives {
       const routed = unsent.map((record) => {
         const target = targetOf(record);
         if (target) return { record, target };
-        const place = `${partitionKey(record)} at offset ${record.offset}`;
         throw new ConsoleError(
           'NO_ORIGIN',
-          `${place} names no existing topic: choose a topic for such records`,
+          `${placeOf(record)} names no existing topic: choose a topic for such records`,
         );
       });
       const parts = splitter.split(routed);
@@ -178,19 +203,18 @@ export class Redrives {
         const reached = parts[index + 1]?.[0]?.record.offset ?? lane.position;
         // Sending records again never moves the offset back, or the next redrive would send the rest unasked.
         const offset = Math.max(reached, redriven.get(partition) ?? 0);
-        const outgoing = part.map(({ record, target }) => ({
-          key: record.key,
-          value: record.value,
-          headers: redrivenHeaders(record),
-          ...target,
-        }));
         // Not abortable: an aborted transaction would leave records that read_uncommitted consumers see twice.
         await producer.transaction(async () => {
           // The offsets go first, so that a failure to store them comes before any record is written.
           await producer.sendOffsetsToTransaction([{ topic, partition, offset }], { groupId: id });
           if (job.status.historyFailure === undefined)
             await producer.send(history.positionEntry(partition, offset));
-          await producer.sendMany(outgoing);
+          const sends = part.map(({ record, target }) =>
+            producer
+              .send({ key: record.key, value: record.value, headers: redrivenHeaders(record), ...target })
+              .catch((error: unknown) => Promise.reject(sendError(record, error))),
+          );
+          await Promise.all(sends);
         });
         job.status = { ...job.status, records: job.status.records + part.length };
       }

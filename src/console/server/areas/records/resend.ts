@@ -1,5 +1,6 @@
 import { errorMessage } from '../../../../base/error-message.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import type { ProducerRecord } from '../../../../clients/kafka/producer/state/producer-record.ts';
 import type { Resent } from '../../../api/records.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { originOf } from './dead-letters.ts';
@@ -24,15 +25,14 @@ export class Resends {
     this.readings = readings;
   }
 
+  /** `copy` is the record for its new topic, and may be edited. */
   async send(
     record: StoredRecord,
-    target: { readonly topic: string; readonly partition: number | undefined },
+    copy: ProducerRecord<Buffer, Buffer>,
     signal: AbortSignal,
   ): Promise<Resent> {
     const { deps } = this;
-    const { key, value, headers } = record;
-    const copy = { ...target, key, value, headers };
-    if (target.topic === record.topic || originOf(record)?.topic !== target.topic)
+    if (copy.topic === record.topic || originOf(record)?.topic !== copy.topic)
       return produce(deps, copy, signal);
     const topics = await deps.clusters.admin().describeTopics([record.topic], { signal });
     // Closing the page must not separate the record from its entry in the history.
