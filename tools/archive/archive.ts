@@ -16,9 +16,10 @@ const OTHER_FILES = ['CHANGELOG.md', 'README.md', 'README.zh-CN.md', 'conf/zoo_s
 /**
  * Replaces the first line of a command without `.sh`. A shell stops at `exec`, and Node reads that line as a string and a comment. The
  * process thus has the same arguments as in the npm package, by which `streamkeeper ps` and the stop scripts find it.
+ * `streamkeeper systemd-unit` needs the path with its links, which an upgrade switches.
  */
 const HEADER = `#!/bin/sh
-"true" //; self=$(command -p readlink -f -- "\${BASH_SOURCE:-$0}") || exit; exec "\${self%/*/*}/node" "$self" "$@"`;
+"true" //; self=$(command -p readlink -f -- "\${BASH_SOURCE:-$0}") || exit; STREAMKEEPER_CALLED_AS=\${BASH_SOURCE:-$0} exec "\${self%/*/*}/node" "$self" "$@"`;
 
 function fill(layer: Layer): void {
   collect({ withNode: true, peers: PEERS })(layer);

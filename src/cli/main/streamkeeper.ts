@@ -10,6 +10,7 @@ import {
   declareRecordCommands,
   declareStart,
   declareStop,
+  declareSystemdUnit,
   declareZooKeeperCommands,
 } from '../subcommands/declare.ts';
 import { declareAclCommands } from '../subcommands/declare-acls.ts';
@@ -43,6 +44,7 @@ function createProgram(json: boolean): Command {
 
 function declareOtherSubcommands(program: Command): void {
   declareStop(program);
+  declareSystemdUnit(program);
   declareAdminCommands(program);
   declareMaintenance(program);
   declareAclCommands(program);

@@ -122,6 +122,16 @@ export function declareStop(program: Command): void {
     .action(action(async () => (await import('./ps.ts')).listServers));
 }
 
+export function declareSystemdUnit(program: Command): void {
+  program
+    .command('systemd-unit')
+    .description('print a systemd unit that runs a server of this installation')
+    .addArgument(new Argument('<server>').choices(['zookeeper', 'kafka']))
+    .argument('<file>', "the server's zoo.cfg or server.properties")
+    .option('--user <name>', 'the user that runs the server', 'streamkeeper')
+    .action(action(async () => (await import('./systemd-unit.ts')).printUnit));
+}
+
 /** Declares the topic, group, config and cluster subcommands. */
 export function declareAdminCommands(program: Command): void {
   declareTopic(program.command('topic').description('list, create, describe, change and delete topics'));

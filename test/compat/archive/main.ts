@@ -34,6 +34,9 @@ async function checkOneHost(host: Host): Promise<void> {
     bash('cp bin/zkServer.sh "$HOME/first"; "$HOME/first/zkServer.sh" start'),
     /Use a symbolic link/,
   );
+  const unit = await bash('bin/streamkeeper systemd-unit kafka config/server.properties');
+  assert.match(unit, /^Environment=PATH=[^:]*\/kafka\/bin:\/usr\/local\/bin:/m);
+  assert.match(unit, /^ExecStart=.*\/kafka\/config\/server.properties$/m);
   await bash(`./node -e "require('pg'); require('pg-logical-replication')"`);
 
   await bash('cd "$HOME/first"; streamkeeper start --brokers 2 > out 2>&1 &');

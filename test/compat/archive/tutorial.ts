@@ -28,7 +28,7 @@ export function currentSteps(scenario: string): string[] {
 }
 
 /** Sets `n` and `address` in a step, as the reader does. */
-function forHost(step: string, number: number): string {
+export function forHost(step: string, number: number): string {
   return step.replace(/^(n=|address=192\.0\.2\.)1$/gm, (_, start) => `${start}${number}`);
 }
 

@@ -63,7 +63,7 @@ export const archiveScenarios: readonly Scenario[] = [
   {
     name: 'archive upgrade',
     shows:
-      "the tutorial's three hosts are upgraded under writes with acks=all, and keep their ids and records",
+      "the tutorial's three hosts are upgraded under writes with acks=all, and keep their ids and records; an unusable archive stops nothing",
     fullOnly: true,
     plan: { minutes: 4 },
     run: upgrade,

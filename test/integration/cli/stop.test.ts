@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -238,17 +237,6 @@ describe('streamkeeper ps', { timeout: 120_000 }, () => {
       (await run('streamkeeper', ['ps'])).stdout,
       /^ *PID +KIND +PORTS +DATA$[\s\S]* kafka +\d+ +\S.*kafka-1$/m,
     );
-  });
-});
-
-describe('the sample systemd units', () => {
-  const verify = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
-  it('pass systemd-analyze verify', { skip: verify('--version').status !== 0 && 'needs systemd' }, () => {
-    const units = ['zookeeper', 'kafka'].map((name) =>
-      repositoryPath(`config/systemd/streamkeeper-${name}.service`),
-    );
-    const { status, stderr } = verify('verify', ...units);
-    assert.deepEqual([status, stderr.match(/.*streamkeeper.*/g)], [0, null]);
   });
 });
 

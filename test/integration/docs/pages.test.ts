@@ -21,7 +21,8 @@ const NOT_RUN = [
   ),
   ...['README.zh-CN.md', 'docs/getting-started/tutorial-cluster.md'].flatMap((page) => [
     ...Array<string>(4).fill(`${page}: the compat scenario "archive" runs it`),
-    `${page}: the compat scenario "archive upgrade" runs it`,
+    ...Array<string>(2).fill(`${page}: the compat scenario "archive upgrade" runs it`),
+    `${page}: needs root and systemd`,
   ]),
   'docs/operations/running.md: needs root and systemd',
   'docs/operations/listeners.md: needs a ZooKeeper',

@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, readFileSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { type Service, unitFile } from '../../../src/cli/process/unit-file.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+import { launcher, runScript } from '../../support/command.ts';
+import { repositoryPath } from '../../support/paths.ts';
+
+const FILES = { zookeeper: 'zoo.cfg', kafka: 'server.properties' };
+const SERVERS = ['zookeeper', 'kafka'] as const;
+const samplePath = (server: string) => repositoryPath(`config/systemd/streamkeeper-${server}.service`);
+const documented = (server: Service['server']): Service => ({
+  server,
+  file: `/etc/streamkeeper/${FILES[server]}`,
+  user: 'streamkeeper',
+  directories: ['/usr/local/bin'],
+});
+
+describe('a systemd unit', () => {
+  it('for the documented paths is the file in config/systemd', () => {
+    for (const server of SERVERS)
+      assert.equal(
+        readFileSync(samplePath(server), 'utf8').replaceAll('\r', ''),
+        unitFile(documented(server)),
+      );
+  });
+
+  const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
+  it('passes systemd-analyze verify', { skip: analyze('--version').status !== 0 && 'needs systemd' }, () => {
+    const { status, stderr } = analyze('verify', ...SERVERS.map(samplePath));
+    assert.deepEqual([status, stderr.match(/.*streamkeeper.*/g)], [0, null]);
+  });
+
+  it('keeps paths with spaces, quotes, variables and specifiers as they are', () => {
+    const unit = unitFile({ ...documented('kafka'), file: '/a "b"/$c%d\n', directories: ['/e $f%g'] });
+    assert.deepEqual(unit.match(/^(Environment|ExecStart)=.*/gm), [
+      'Environment="PATH=/e $f%%g:/usr/local/bin:/usr/bin:/bin"',
+      String.raw`ExecStart=/usr/bin/env kafka-server-start.sh "/a \"b\"/$$c%%d\n"`,
+    ]);
+    assert.throws(() => unitFile({ ...documented('kafka'), directories: ['/a:b'] }), /has a colon/);
+  });
+});
+
+describe('streamkeeper systemd-unit', { skip: process.platform !== 'linux' && 'needs Linux' }, () => {
+  /** A host on which `current` is a link to the installation, and `settings` a link to the configuration. */
+  function host(t: TestContext, settings = 'log.dirs=/data') {
+    const workspace = new Workspace('unit');
+    t.after(() => workspace.remove());
+    const at = (path: string) => join(workspace.path, path);
+    symlinkSync(dirname(dirname(launcher('streamkeeper'))), at('current'));
+    symlinkSync(workspace.dir('settings-1'), at('settings'));
+    workspace.file('settings-1/server.properties', settings);
+    const print = (args: string[], command = 'current/bin/streamkeeper') =>
+      runScript(at(command), ['systemd-unit', ...args], {
+        cwd: at('settings'),
+        env: { PWD: at('settings') },
+      });
+    return { at, print };
+  }
+
+  it('names the installation and the file by their links, and the Node that runs it', async (t) => {
+    const { at, print } = host(t);
+    symlinkSync('current/bin/streamkeeper', at('shortcut'));
+    const expected = unitFile({
+      server: 'kafka',
+      file: at('settings/server.properties'),
+      user: 'root',
+      directories: [at('current/bin'), dirname(process.execPath)],
+    });
+    for (const command of ['current/bin/streamkeeper', 'shortcut']) {
+      const { stdout, stderr } = await print(['kafka', 'server.properties', '--user', 'root'], command);
+      assert.deepEqual([stdout, stderr], [expected, '']);
+    }
+  });
+
+  it('warns of data that the service would look for elsewhere', async (t) => {
+    const { print } = host(t, 'log.dirs=/data,logs\ndataDir=~/zookeeper');
+    const { stderr } = await print(['kafka', 'server.properties']);
+    assert.match(stderr, /log.dirs=\/data,logs starts at \/var\/lib\/streamkeeper/);
+    assert.match(stderr, /dataDir=~\/zookeeper starts at the home directory of streamkeeper/);
+  });
+
+  it('warns of a file that only root can read', {
+    skip: process.getuid?.() !== 0 && 'needs root',
+  }, async (t) => {
+    const { at, print } = host(t);
+    chmodSync(at('settings/server.properties'), 0o600);
+    assert.match(
+      (await print(['kafka', 'server.properties'])).stderr,
+      /only root can read .*server.properties/,
+    );
+  });
+
+  it('prints no unit for a missing file or an invalid user', async (t) => {
+    const { print } = host(t);
+    for (const args of [['missing.properties'], ['server.properties', '--user', 'a b']]) {
+      const { code, stdout } = await print(['kafka', ...args]);
+      assert.deepEqual([code, stdout], [2, '']);
+    }
+  });
+});
