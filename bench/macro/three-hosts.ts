@@ -27,7 +27,7 @@ export interface Hosts extends Cluster {
 }
 
 /** The measured loads send too few requests to make the brokers compile their request handling. */
-export async function warmUp(job: Job, brokers: Cluster, records = WARM_UP_RECORDS): Promise<void> {
+export async function warmUp(job: Job, brokers: Cluster, records: number): Promise<void> {
   console.log(`Warming up the brokers of ${brokers.name}`);
   const topic = await createTopic(brokers, 12);
   const settings = ['batch.size=0', 'max.in.flight.requests.per.connection=1'];
@@ -39,6 +39,7 @@ export async function warmUp(job: Job, brokers: Cluster, records = WARM_UP_RECOR
 export async function startHosts(
   job: Job,
   defer: Defer,
+  warmUpRecords: number,
   settings: Readonly<Record<string, string>> = {},
 ): Promise<Hosts[]> {
   const sides = await startEach(job, async (make) => {
@@ -50,7 +51,7 @@ export async function startHosts(
     const pids = [...cluster.brokers, ...cluster.ensemble.members].flatMap(({ daemon }) => daemon?.pid ?? []);
     return { cluster, bootstrap: cluster.bootstrap, pids };
   });
-  for (const side of sides) await warmUp(job, side);
+  for (const side of sides) await warmUp(job, side, warmUpRecords);
   const clients = new Program(await javaCommand(job, 'ClusterTurns', await job.toolbox.apache()));
   defer(() => clients.stop());
   return sides.map((side) => ({ ...side, clients }));
@@ -134,7 +135,7 @@ function idle(partitions: number): Load<Hosts> {
 export const threeHosts: Section = compared({
   marker: 'hosts',
   ...withApache,
-  steps: new Bed((job, defer) => startHosts(job, defer, UNSYNCED)).steps(
+  steps: new Bed((job, defer) => startHosts(job, defer, WARM_UP_RECORDS, UNSYNCED)).steps(
     setData,
     reassignment,
     // Last, because their topics stay.

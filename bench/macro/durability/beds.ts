@@ -21,7 +21,10 @@ export function unsynced(brokers: Brokers): Brokers {
 const WARM_UP_LOADS = [
   produce('large batches', { records: 30_000 }),
   produceJson('small batches with live consumers', 12, 10_000, ['batch.size=1024'], {}, 'deliver'),
-].map((load) => sizedByTime(load, 0.05));
+];
+
+/** The first side runs so much longer, because the clients' JVMs compile too. */
+const CLIENTS_WARM_UP_MS = 10_000;
 
 /** Apache's brokers seem steady long before their code is compiled. Unsynced topics give them more requests. */
 async function warmUp(job: Job, sides: readonly Brokers[], oursMs: number, apacheMs: number): Promise<void> {
@@ -29,8 +32,13 @@ async function warmUp(job: Job, sides: readonly Brokers[], oursMs: number, apach
     console.log(`Warming up ${brokers.name}`);
     const runs: (Run | undefined)[] = [];
     for (const load of WARM_UP_LOADS)
-      for (const side of [unsynced(brokers), brokers]) runs.push(await load.prepare(side, job));
-    const untilMs = performance.now() + sized(job, brokers.name === APACHE ? apacheMs : oursMs);
+      runs.push(
+        await load.prepare(unsynced(brokers), job),
+        await sizedByTime(load, 0.1).prepare(brokers, job),
+      );
+    const ms =
+      (brokers.name === APACHE ? apacheMs : oursMs) + (brokers === sides[0] ? CLIENTS_WARM_UP_MS : 0);
+    const untilMs = performance.now() + sized(job, ms);
     while (performance.now() < untilMs) for (const run of runs) await run?.turn();
     for (const run of runs) await run?.end?.();
   }
@@ -59,6 +67,6 @@ export const threeBrokers = new Bed<Brokers>(async (job, defer) => {
     const { bootstrap, running } = killedLater(defer, await KafkaCluster.start(make, options));
     return { bootstrap, pids: running.flatMap(({ daemon }) => daemon?.pid ?? []) };
   });
-  await warmUp(job, sides, 12_000, 60_000);
+  await warmUp(job, sides, 8000, 60_000);
   return sides;
 });

@@ -11,7 +11,7 @@ import { compared, type Section } from '../section.ts';
 import { type Figure, format, markdown, median, quantile, type Samples, spreadCell } from '../table.ts';
 import { type Hosts, reassignment, startHosts } from '../three-hosts.ts';
 import { createTopic } from '../topics.ts';
-import { type Load, ONCE, type Plan } from '../turns.ts';
+import { type Job, type Load, ONCE, type Plan, sized } from '../turns.ts';
 import {
   createAndDelete,
   nothing,
@@ -26,10 +26,13 @@ const PICTURE = 'curves/rolling-restart.svg';
 const PARTITIONS = 12;
 const RECORDS_PER_SECOND = 500;
 const POINTS_PER_SECOND = 10;
-/** A p99 varies so much between turns that five of them do not show which side is faster. */
-const PLAN: Plan = { warmUps: 1, turns: 15 };
+/** A p99 varies much between turns, so a small difference needs more of them: see `--rounds`. */
+const PLAN: Plan = { warmUps: 1, turns: 5 };
 /** A turn of warm-up would only make a broker cold. */
 const RESTARTS: Plan = { warmUps: 0, turns: 5 };
+/** The probe's warm-up sends the brokers about as many again. */
+const WARM_UP_RECORDS = 30_000;
+const PROBE_WARM_UP = { turns: 12, turnMs: 2000, recordsPerSecond: 3000 };
 
 interface Probe {
   readonly tool: Tool;
@@ -52,15 +55,27 @@ interface Probed extends Hosts {
   readonly topic: string;
 }
 
+/** Until its code is compiled, the probe takes a whole core, and so delays the records itself. */
+async function warmUpProbe(job: Job, sides: readonly Probed[]): Promise<void> {
+  const program = await java.tool.get(job);
+  for (let turn = 0; turn < sized(job, PROBE_WARM_UP.turns); turn++) {
+    const { bootstrap, topic } = sides[turn % sides.length] as Probed;
+    await program.turn(bootstrap, topic, PARTITIONS, PROBE_WARM_UP.recordsPerSecond);
+    await delay(PROBE_WARM_UP.turnMs);
+    await program.turn('stop');
+  }
+}
+
 const bed = new Bed<Probed>(async (job, defer) => {
   const sides: Probed[] = [];
-  for (const hosts of await startHosts(job, defer)) {
+  for (const hosts of await startHosts(job, defer, WARM_UP_RECORDS)) {
     console.log(
       `Process ids of the brokers of ${hosts.name}: ${hosts.cluster.brokers.map(({ daemon }) => daemon?.pid)}`,
     );
     // No CPU time is measured, because restarts replace the processes.
     sides.push({ ...hosts, pids: [], topic: await createTopic(hosts, PARTITIONS) });
   }
+  await warmUpProbe(job, sides);
   return sides;
 });
 
@@ -115,9 +130,14 @@ const loads = [
   during('a bulk write to another topic', writeBulk),
   during('100 partitions are created and deleted', createAndDelete),
   // Late, because compilation would disturb this row most.
-  during('no operation', nothing),
+  during('no operation', nothing, { ...PLAN, turns: 7 }),
   during('a broker restarts (Java)', restartOne, RESTARTS),
-  during(`a broker restarts (librdkafka ${versions.librdkafka})`, restartOne, RESTARTS, librdkafka),
+  during(
+    `a broker restarts (librdkafka ${versions.librdkafka})`,
+    restartOne,
+    { ...RESTARTS, turns: 3 },
+    librdkafka,
+  ),
   rollingRestart,
 ];
 
