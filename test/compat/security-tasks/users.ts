@@ -90,8 +90,9 @@ export async function removeUser({ site, services }: Stage): Promise<void> {
   await site.runBlock('--delete-config');
   await services.restartWithReaders([]);
 
-  for (const open of [withPassword, withCertificate])
-    await assert.rejects(async () => await open.describeTopics(['orders']), { code: DENIED });
+  // The brokers have closed the connections that used the password, so that client has to log in again.
+  await assert.rejects(async () => await withPassword.describeTopics(['orders']), { code: WRONG_PASSWORD });
+  await assert.rejects(async () => await withCertificate.describeTopics(['orders']), { code: DENIED });
   await assertRefused(login(site, 'ann'), WRONG_PASSWORD);
   await assertRefused(site.clientOptions('ann'), DENIED);
   await assertRefused(login(site, token.tokenId, token.hmac.toString('base64')), DENIED);
