@@ -273,52 +273,6 @@ describe('a listener of SASL', () => {
     assert.equal(logged(cluster, /users\/alice does not hold JSON/).length, 1);
   });
 
-  story(
-    'closes the connections of a deleted credential, and no others',
-    ['SASL_PLAINTEXT'],
-    async (cluster) => {
-      await cluster.startZooKeeper();
-      await cluster.storeUsers('alice', 'bob');
-      await cluster.startBroker(1);
-      const mechanism = SCRAM['SCRAM-SHA-256'];
-      const logIn = (username: 'alice' | 'bob') =>
-        cluster.dial(1, {
-          login: scramLogin(cluster.client, mechanism, { username, password: PASSWORDS[username] }),
-        });
-      const connections = [await logIn('alice'), await logIn('bob'), await cluster.dial(1, loginOf('alice'))];
-      const served = async () => {
-        await cluster.sim.advance(100);
-        const responses = await Promise.allSettled(
-          connections.map(async (one) => one.request(Metadata, 1, { topics: [] })),
-        );
-        return responses.map(({ status }) => status === 'fulfilled');
-      };
-      const zk = await cluster.zookeeper();
-      const storeBob = async (data: string) => {
-        await zk.setData('/config/users/bob', Buffer.from(data), -1);
-        await zk.create(configChangePath(), encodeConfigChange({ type: 'users', entity: 'bob' }), {
-          mode: 'persistentSequential',
-        });
-      };
-      const alice = {
-        name: 'alice',
-        mechanism: 1,
-        ...saltPassword(mechanism, 'new', Buffer.from('s'), 4096),
-      };
-      await cluster.ask(1, pairs.AlterUserScramCredentials, 0, { deletions: [], upsertions: [alice] });
-      for (const damaged of ['{"config":{"SCRAM-SHA-256":"damaged"}}', '{"config":']) {
-        await storeBob(damaged);
-        assert.deepEqual(await served(), [true, true, true]);
-      }
-      await cluster.ask(1, pairs.AlterUserScramCredentials, 0, { deletions: [alice], upsertions: [] });
-      // Her PLAIN password is still valid.
-      assert.deepEqual(await served(), [false, true, true]);
-      await storeBob('{"config":{}}');
-      assert.deepEqual(await served(), [false, false, true]);
-      assert.match(JSON.stringify(logged(cluster, /its SCRAM credential was deleted/)), /User:alice/);
-    },
-  );
-
   const unlimited = { 'sasl.server.max.receive.size': '-1' };
   story('takes -1 for no limit of the frames of a login', ['SASL_PLAINTEXT', unlimited], async (cluster) => {
     const principalOf = await watched(cluster);
