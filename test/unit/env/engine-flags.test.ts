@@ -7,11 +7,10 @@ import { builtUrl } from '../../support/built.ts';
 function tuneAs(node: string) {
   const program = `
     import { cachedDataVersionTag } from 'node:v8';
-    import { keepYoungGenerationSmall, tuneEngineForBroker } from '${builtUrl('src/env/node/processes.js')}';
+    import { tuneEngineForBroker } from '${builtUrl('src/env/node/processes.js')}';
     Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${node}' } });
     const before = cachedDataVersionTag();
     tuneEngineForBroker();
-    keepYoungGenerationSmall();
     process.stdout.write(cachedDataVersionTag() === before ? 'unchanged' : 'changed');`;
   const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program]);
   return [String(stdout), String(stderr)];
