@@ -6,6 +6,8 @@ import { WriteThread } from './write-thread.ts';
 
 /** Default size of libuv's thread pool. The server launchers override it with `UV_THREADPOOL_SIZE`. */
 const USUAL_THREADS = 4;
+/** Enough for the concurrent flushes of a log directory, and for its writes and reads meanwhile. */
+const MAX_SHARE = 12;
 
 /** The threads of one directory: its part of the thread pool, and its write thread. */
 export class ThreadShare extends DiskThreads {
@@ -30,9 +32,10 @@ export class ThreadShares {
   constructor(log: Log | undefined) {
     const threads = Number(process.env.UV_THREADPOOL_SIZE) || USUAL_THREADS;
     this.log = log;
+    const quarter = Math.max(USUAL_THREADS, Math.floor(threads / 4));
     // Reserve one thread for other directories, and one for the stalled directory's lock renewal, which
     // bypasses the share.
-    this.share = Math.max(1, Math.min(USUAL_THREADS, threads - 2));
+    this.share = Math.max(1, Math.min(MAX_SHARE, quarter, threads - 2));
     this.elsewhere = new ThreadShare(this.share, log);
   }
 
