@@ -79,7 +79,7 @@ async function checkRefusals(host: Host): Promise<void> {
 
 /** Runs a block that restarts both servers from `directory`, and waits as the page says. */
 async function switchTo(directory: string, host: Host, number: number, block: string): Promise<void> {
-  const configuration = 'cd /usr/kafka; cat conf/zoo.cfg config/server.properties';
+  const configuration = 'cd /usr/kafka; cat conf/zoo.cfg config/server.properties ssl/key.pem';
   const [settings, before] = [await host.bash(configuration), await serversOn(host)];
   const { code, output } = await paste(host, number, block);
   assert.equal(code, 0, output);
@@ -137,6 +137,8 @@ await checkScriptsFindServers(client, '~/new', '~/old');
 const first = await hosts.add(1);
 const cluster = [first, await hosts.add(2), await hosts.add(3)];
 await setUp(cluster, stepsOf('archive', oldCheckout));
+// Users also keep files of their own in the installation, without which a server may not start.
+for (const host of cluster) await host.bash('mkdir /usr/kafka/ssl; echo key > /usr/kafka/ssl/key.pem');
 await client.bash(`~/old/bin/kafka-topics.sh ${TOPIC} --create --partitions 3
   ~/old/bin/kafka-topics.sh ${SINGLE_REPLICAS} --create --replica-assignment 1,2,3
   for n in 0 1 2; do echo $n | ~/old/bin/streamkeeper produce single --partition $n ${BROKERS}; done
