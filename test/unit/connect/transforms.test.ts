@@ -126,6 +126,20 @@ test('MaskField and ReplaceField refuse a name to hide that only a visible neste
     assert.deepEqual((await created('ReplaceField$Value', settings)).apply(user), { id: 1 });
 });
 
+test('MaskField and ReplaceField accept a record that omits a top-level field of its schema', async () => {
+  const id = { name: 'id', schema: { type: 'string', optional: true } } as const;
+  const shop = { name: 'shop', schema: { type: 'struct', fields: [id] } } as const;
+  const valueSchema = { type: 'struct', fields: [id, shop] } as const;
+  const value = { shop: { id: 'a' } };
+  for (const [type, key, expected] of [
+    ['MaskField$Value', 'fields', { id: null, ...value }],
+    ['ReplaceField$Value', 'exclude', value],
+  ] as const) {
+    const { transform } = await created(type, { [key]: 'id' });
+    assert.deepEqual(transform({ topic: 't', valueSchema, value })?.value, expected);
+  }
+});
+
 test('HeaderFrom moves a field out of the key and its schema', async () => {
   const { transform } = await created('HeaderFrom$Key', { fields: 'a', headers: 'h', operation: 'move' });
   const schema = { type: 'int32' } as const;
