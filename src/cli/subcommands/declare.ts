@@ -128,7 +128,7 @@ export function declareSystemdUnit(program: Command): void {
     .description('print a systemd unit that runs a server of this installation')
     .addArgument(new Argument('<server>').choices(['zookeeper', 'kafka']))
     .argument('<file>', "the server's zoo.cfg or server.properties")
-    .option('--user <name>', 'the user that runs the server', 'streamkeeper')
+    .option('--user <name>', "the user that runs this host's servers", 'streamkeeper')
     .action(action(async () => (await import('./systemd-unit.ts')).printUnit));
 }
 

@@ -5,7 +5,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   start: '--memory --brokers 3',
   stop: '--list',
   ps: '--json',
-  'systemd-unit': 'kafka /etc/streamkeeper/server.properties --user kafka',
+  'systemd-unit': 'kafka /etc/streamkeeper/server.properties',
   'topic list': '-b localhost:9092',
   'topic create': 'orders --partitions 3 --config retention.ms=86400000',
   'topic describe': '--only under-replicated',
