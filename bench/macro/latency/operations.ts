@@ -1,5 +1,6 @@
 /** What happens in a cluster while latency is measured. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Broker, PartitionState } from '../../../tools/peers/kafka-cluster.ts';
 import { until } from '../../../tools/until.ts';
@@ -53,7 +54,10 @@ export const createAndDelete: Operation = async (hosts, job) => ({
   },
 });
 
-/** Also waits for the deletion of the topic, which a restart would otherwise interrupt. */
+/**
+ * Also waits for the deletion of the topic, which a restart would otherwise interrupt, and for the removal of its
+ * files, which delays fsyncs on a disk that discards freed blocks.
+ */
 async function warmUpAgain(hosts: Hosts, job: Job): Promise<void> {
   await warmUp(job, hosts, WARM_UP_RECORDS);
   const { zookeeper } = hosts.cluster;
@@ -61,6 +65,10 @@ async function warmUpAgain(hosts: Hosts, job: Job): Promise<void> {
   await until(
     'no topic is being deleted',
     async () => (await zookeeper.getChildren('/admin/delete_topics')).length === 0,
+  );
+  const logDirs = hosts.cluster.brokers.flatMap((broker) => broker.logDirs);
+  await until('the files of the topic are removed', () =>
+    logDirs.every((logDir) => !readdirSync(logDir).some((name) => name.endsWith('-delete'))),
   );
 }
 
