@@ -48,13 +48,15 @@ const EMBEDDED_SECRETS = [
   /:\/\/[^\s/:@]*:(?!\d+"[,}\]])([^\s/]+)@/dg,
   // https://TOKEN@host. With other schemes, this is a user name.
   /https?:\/\/([^\s/:@?#]+)@/dgi,
+  // jdbc:oracle:thin:user/PASSWORD@host
+  /jdbc:oracle:\w+:[^\s/:@]+\/([^\s@]{1,200})@/dgi,
   // A parameter of a URL or a connection string, which may end with a JSON string.
   /[?&;][\w.-]{0,40}(?:password|secret|token|key|sig)=([^\s&;]+?)(?=[\s&;]|"\s*[,}\]]|$)/dgi,
   // An assignment anywhere, as in JAAS. A quoted text is not consumed, because its quote may be a closing one.
   /(?:passw(?:or)?d|(?<!by|com)pass|pwd|secret|token|api_?key)\s*=(?:\s*(?=["'])|[ \t]*)(?:(?="([^"]+))|(?=\\"([^"]+)\\")|(?='([^']+))|([^\s&;"']+))/dgi,
 ];
 
-/** Finds a name, and then the value that follows it. In the value's pattern, one group captures the secret. */
+/** Finds a name, and then the value that follows it. In the value's pattern, the last group that matches captures the secret. */
 type NamedValue = readonly [name: RegExp, value: RegExp];
 
 const MEMBERS: readonly NamedValue[] = [
@@ -63,12 +65,15 @@ const MEMBERS: readonly NamedValue[] = [
   // JSON inside a JSON string.
   [/\\"([\w.-]{1,200})\\"\s*:\s*\\"/g, /(?!\\")(.+?)(?=(?<!\\)\\"|$)/dsy],
   // An XML element.
-  [/<([\w.-]{1,200})>/g, /(?=\S)(?:<!\[CDATA\[(.+?)(?=\]\]>|$)|([^<]+))/dsy],
+  [/<([\w.-]{1,200})>/g, /\s*(?:<!\[CDATA\[(.+?)(?=\]\]>|$)|([^\s<][^<]*))/dsy],
+  // An XML property, as in Hadoop and in Spring.
+  [/<name>([\w.-]{1,200})<\/name>\s*<value>/g, /([^<]+)/dy],
+  [/\s(?:name|key)="([\w.-]{1,200})"\s+value="/g, /([^"]+)/dy],
 ];
-/** A line of a properties, YAML or environment file, also if it is commented out or continued. */
+/** A line of a properties, YAML or environment file, also if it is commented out, continued or followed by a YAML block. */
 const LINE: NamedValue = [
   /^[ \t#!-]{0,80}(?:export )?([\w.-]{1,200})[ \t]*[=:][ \t]*/gm,
-  /(\S[^\r\n]*(?:(?<=\\)\r?\n[^\r\n]*)*)/dy,
+  /[|>][+-]?[ \t]*[\r\n]+( +)(.*(?:[\r\n]+\1.*)*)|(\S[^\r\n]*(?:(?<=\\)\r?\n[^\r\n]*)*)/dy,
 ];
 
 /** Replacing shorter texts would make messages unreadable, and show where the secret is. */
@@ -121,20 +126,20 @@ export function connectorSecrets(key: string, value: string, passwordKeys: Reado
 
 /** Hides the {@link connectorSecrets} in a value. References to config providers stay visible. */
 export function shownConnectorValue(key: string, value: string, passwordKeys: ReadonlySet<string>): string {
-  return hideExceptReferences(value, secretSpans(key, value, passwordKeys));
-}
-
-/** Hides the secrets in an application's settings, by the same names as in a connector's. */
-export function shownSettings(text: string): string {
-  return hideExceptReferences(text, secretSpans('', text, new Set()).concat(namedSpans(text, LINE)));
-}
-
-function hideExceptReferences(text: string, spans: readonly Span[]): string {
-  return replaceSpans(
-    text,
-    spans.filter((span) => !isProviderReference(text.slice(...span))),
-    HIDDEN,
+  const spans = secretSpans(key, value, passwordKeys).filter(
+    (span) => !isProviderReference(value.slice(...span)),
   );
+  return replaceSpans(value, spans, HIDDEN);
+}
+
+/**
+ * Hides the secrets in an application's settings, by the same names as in a connector's. References are hidden too,
+ * because Spring's `${NAME:default}` contains a value.
+ */
+export function shownSettings(text: string, znodeName = ''): string {
+  // Kafka stores JSON objects under the names of topics and users, such as `reset-password`.
+  const key = /^\s*\{\s*"/.test(text) ? '' : znodeName;
+  return replaceSpans(text, secretSpans(key, text, new Set()).concat(namedSpans(text, LINE)), HIDDEN);
 }
 
 /** Hides the secrets in the URLs, connection strings and assignments of a message. */

@@ -128,6 +128,21 @@ test("passwords in an application's znode are hidden, except when a writable con
   assert.equal(textOf(await builtIn.call('revealZnode', { path })), stored);
 });
 
+test('a znode that is named like a password is hidden, unless it has a JSON object', async () => {
+  await using zk = await connectZooKeeper(options.zookeeper);
+  for (const [path, stored, shown] of [
+    ['/spring.datasource.password', 'made-up', '[hidden]'],
+    ['/reset-password', '{"version":3}', '{"version":3}'],
+  ] as const) {
+    await zk.create(path, stored);
+    assert.equal(atob((await reader.call('znode', { path })).data ?? ''), shown);
+    const file = await reader.download('exportZnodes', { path, format: 'ndjson' });
+    assert.equal(JSON.parse(await file.text()).data, shown);
+  }
+  for await (const { hits } of reader.follow('searchZnodes', { path: '/', by: 'data', text: 'made-up' }))
+    assert.deepEqual(hits, []);
+});
+
 test('the built-in console refuses to change the users of a secured start, and names the remedy', async () => {
   const before = await builtIn.call('users', {});
   for (const user of ['bob', 'admin', 'broker']) {

@@ -92,6 +92,10 @@ it("hides only the passwords in an application's settings", () => {
     'db:\n  user: shop\n  password: §\n',
     'export DB_PASSWORD=§',
     '<db><user>shop</user><password>§</password></db>',
+    '<password>\n  §</password>',
+    '<property><name>db.password</name>\n<value>§</value></property>',
+    '<property name="user" value="shop"/><property name="password" value="§"/>',
+    'url=jdbc:oracle:thin:shop/§@db:1521/orders',
   ])
     assert.equal(shownSettings(text.replaceAll('§', 'made-up')), text.replaceAll('§', '[hidden]'));
   assert.equal(
@@ -99,11 +103,16 @@ it("hides only the passwords in an application's settings", () => {
     '{"password":"[hidden]","pwd":[hidden]}',
   );
   assert.equal(shownSettings('password=a b\\\n  c\nuser=d'), 'password=[hidden]\nuser=d');
+  assert.equal(
+    shownSettings('db:\n  password: |-\n    a\n\n    b\n  user: shop'),
+    'db:\n  password: |-\n    [hidden]\n  user: shop',
+  );
+  assert.equal(shownSettings('password=${DB_PASSWORD:made-up}'), 'password=[hidden]');
   for (const text of [
     '{"bypass":"yes","password":"","token":null,"key":"a"}',
     '{"url":"http://db:8080","owner":"ann@example.com"}',
     'password=\nuser=shop',
-    'password=${file:/run/secrets:db}',
+    'url=jdbc:oracle:thin:@//db:1521/orders',
   ])
     assert.equal(shownSettings(text), text);
 });
@@ -123,6 +132,9 @@ it('takes linear time for repetitive settings', { timeout: 20_000 }, () => {
     'pwd=\\\n',
     '?key=',
     '"pwd":',
+    'pwd: |\n ',
+    'jdbc:oracle:thin:a/',
+    '<pwd> ',
     ' ',
   ])
     assert.ok(shownSettings(part.repeat(50_000)).length > 0);

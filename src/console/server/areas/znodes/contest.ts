@@ -21,7 +21,9 @@ export async function contestAt(
     if (node === 'absent') return [];
     if (node === 'denied') return [{ identifier: '', session: null, sinceMs: null, ...standing }];
     const { ephemeralOwner, ctime } = shownStat(node.stat);
-    const identifier = isSecret(tree, at, node.data) ? '' : shortened(`${withoutPasswords(node.data) ?? ''}`);
+    const identifier = isSecret(tree, at, node.data)
+      ? ''
+      : shortened(`${withoutPasswords(at, node.data) ?? ''}`);
     return [{ identifier, session: ephemeralOwner, sinceMs: ctime, ...standing }];
   });
   return { total, contenders: contenders.flat() };

@@ -14,7 +14,7 @@ export async function* exported(
     const access = await orMissing(tree.zk.getACL(path));
     if (access === 'absent') return [];
     const acl = access === 'denied' ? undefined : shownAcl(access.acl, withSecrets);
-    const data = hidesPasswords ? withoutPasswords(stored) : stored;
+    const data = hidesPasswords ? withoutPasswords(path, stored) : stored;
     const hasData = stat !== null && (withSecrets || !isSecret(tree, path, data));
     const withheld = [
       ...(hasData ? [] : ['data']),

@@ -76,10 +76,10 @@ export function isSecret({ chroot }: Tree, path: string, data: Buffer | null): b
 }
 
 /** Hides the passwords in an application's znode. Returns `data` itself if it has none. */
-export function withoutPasswords(data: Buffer | null): Buffer | null {
+export function withoutPasswords(path: string, data: Buffer | null): Buffer | null {
   if (data === null) return null;
   const encoding = isUtf8(data) ? 'utf8' : 'latin1';
   const text = data.toString(encoding);
-  const shown = shownSettings(text);
+  const shown = shownSettings(text, path.slice(path.lastIndexOf('/') + 1));
   return shown === text ? data : Buffer.from(shown, encoding);
 }

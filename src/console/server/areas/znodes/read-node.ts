@@ -33,7 +33,7 @@ export async function readNode(tree: Tree, path: string, withSecrets: boolean): 
     return { stamp: node, exists: true, stat, acl, data: null, withheld: 'denied', owner };
   }
   const isWithheld = !withSecrets && isSecret(tree, path, node.data);
-  const data = withSecrets ? node.data : withoutPasswords(node.data);
+  const data = withSecrets ? node.data : withoutPasswords(path, node.data);
   return {
     stamp: stampOf(node.stat),
     exists: true,

@@ -24,7 +24,7 @@ export async function* search(
       const contest = await contestAt(tree, path, children ?? [], CONTENDERS_SHOWN);
       return contest.total > 0 && wanted.test(path) ? { path, contest } : undefined;
     }
-    const content = `${withoutPasswords(data) ?? ''}`;
+    const content = `${withoutPasswords(path, data) ?? ''}`;
     const at = content === '' ? -1 : content.search(wanted);
     if (at < 0) return undefined;
     const [from, to] = [Math.max(0, at - AROUND), at + text.length + AROUND];
