@@ -94,7 +94,16 @@ export async function tourConnectors(
     'transforms.id.type': 'org.apache.kafka.connect.transforms.ExtractField$Value',
     'transforms.id.field': HOSTILE.html + HOSTILE.bidirectional,
   };
+  // Offsets that cannot be read can still be reset.
+  const unreadable = { code: 'TIMED_OUT', message: 'unreadable offsets' };
+  await page.route('**/api/connectorOffsets', (route) =>
+    route.fulfill({ status: 409, json: { error: unreadable } }),
+  );
+  await page.reload();
+  await page.getByText(unreadable.message).waitFor();
   await fillDialog(page, 'Reset offsets');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.unrouteAll();
   await page.getByText('no committed offsets').waitFor();
   await open('edit-connector');
   await fillDialog(page, 'Paste JSON', { json: JSON.stringify({ name, config }) });

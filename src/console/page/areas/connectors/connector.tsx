@@ -300,7 +300,7 @@ function Offsets({ name, details }: TabProps) {
                 label={t.resetOffsets}
                 title={<Text>{`${t.resetOffsets}: ${name}`}</Text>}
                 verb={t.resetOffsets}
-                seen={versionOf(reading.data)}
+                seen={reading.data && versionOf(reading.data)}
                 onSubmit={(_, seen) => call('resetConnectorOffsets', { name, seen }).then(reading.reload)}
               >
                 <p class="notice warn">{t.resetWarning}</p>
