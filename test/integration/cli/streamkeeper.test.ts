@@ -117,6 +117,10 @@ describe('streamkeeper', () => {
       [[1, 3]],
     );
     await using admin = createAdmin({ bootstrapServers: cluster.broker.bootstrapServers });
+    await admin.deleteRecords([{ topic: 'records', partition: 0, beforeOffset: 3 }]);
+    const afterDeletion = await run('group', 'describe', 'readers');
+    assert.match(afterDeletion.stdout, /^records +0 +1 +4 +1 /m);
+    assert.match(afterDeletion.stderr, /deleted before group readers read them.*: 2 in records-0/);
     await admin.alterConsumerGroupOffsets('readers', [{ topic: 'records', partition: 0, offset: 9 }]);
     assert.match((await run('group', 'describe', 'readers')).stderr, /beyond the end of records-0/);
     assert.equal((await run('group', 'reset', 'readers', '--to', '3')).code, 0);
