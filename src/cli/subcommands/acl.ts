@@ -1,6 +1,7 @@
 import type { AclBinding, AclBindingFilter } from '../../clients/kafka/admin/acls.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { EFFECTIVE_HOST } from '../../wire/kafka/acl.ts';
 import { CliError } from '../common/failure.ts';
 import { type AclFlags, bindingsOf, filtersOf } from './acl-flags.ts';
 import { connectAdmin } from './connection.ts';
@@ -11,8 +12,6 @@ import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 type Context = SubcommandContext<AclFlags>;
 
 const HEADING = ['RESOURCE', 'NAME', 'PATTERN', 'PRINCIPAL', 'HOST', 'OPERATION', 'PERMISSION'];
-/** Brokers compare hosts as text with the client's address, in Java's format. */
-const EFFECTIVE_HOST = /^(?:\*|\d+(?:\.\d+){3}|[\da-f]+(?::[\da-f]+){7})$/;
 
 function rowOf(acl: AclBinding): string[] {
   const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;

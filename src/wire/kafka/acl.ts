@@ -97,3 +97,10 @@ export function concrete<Words extends readonly string[]>(words: Words): Concret
 export function pascalCase(word: string): string {
   return word.toLowerCase().replace(/(?:^|_)(.)/g, (_, first: string) => first.toUpperCase());
 }
+
+const OCTET = /(?:25[0-5]|(?:2[0-4]|1\d|[1-9])?\d)/.source;
+const HEXTET = /(?:0|[1-9a-f][\da-f]{0,3})/.source;
+/** Brokers compare a host as text with the client's address, in the form of Java's `getHostAddress`. */
+export const EFFECTIVE_HOST = new RegExp(
+  String.raw`^(?:\*|${OCTET}(?:\.${OCTET}){3}|${HEXTET}(?::${HEXTET}){7}(?:%\S+)?)$`,
+);
