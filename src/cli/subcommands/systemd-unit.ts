@@ -1,14 +1,20 @@
-import { absolutePath, commandDirectories, rootOnlyPart } from '../../env/node/installation.ts';
+import { absolutePath, commandDirectories, inaccessibleParts } from '../../env/node/installation.ts';
 import { parsePropertiesFile } from '../../storage/properties.ts';
 import { CliError } from '../common/failure.ts';
-import { START_SCRIPTS, STATE_DIRECTORY, unitFile } from '../process/unit-file.ts';
+import { type Service, START_SCRIPTS, STATE_DIRECTORY, unitFile } from '../process/unit-file.ts';
 import { type CommonFlags, EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
 interface UnitFlags extends CommonFlags {
   readonly user: string;
 }
 
-const DATA_KEYS: readonly string[] = ['dataDir', 'dataLogDir', 'log.dirs', 'log.dir', 'metadata.log.dir'];
+const SERVER_OF_DATA_KEY: ReadonlyMap<string, Service['server']> = new Map([
+  ['dataDir', 'zookeeper'],
+  ['dataLogDir', 'zookeeper'],
+  ['log.dirs', 'kafka'],
+  ['log.dir', 'kafka'],
+  ['metadata.log.dir', 'kafka'],
+]);
 
 /** The `systemd-unit` subcommand. */
 export async function printUnit({ env, output, args, flags }: SubcommandContext<UnitFlags>): Promise<number> {
@@ -22,11 +28,18 @@ export async function printUnit({ env, output, args, flags }: SubcommandContext<
   const file = absolutePath(given);
   const directories = commandDirectories(START_SCRIPTS[server]);
 
-  const closed = user === 'root' ? [] : [...directories, file].flatMap((path) => rootOnlyPart(path) ?? []);
-  for (const path of new Set(closed))
-    output.warn(`only root can read ${path}, so the service cannot start as ${user}`);
-  for (const { key, value } of parsePropertiesFile(env.disk.readFile(file), file)) {
-    if (!DATA_KEYS.includes(key) || value.split(',').every((path) => /^\s*(\/|\$\{)/.test(path))) continue;
+  const settings = parsePropertiesFile(env.disk.readFile(file), file);
+  const servers = new Set(settings.flatMap(({ key }) => SERVER_OF_DATA_KEY.get(key) ?? []));
+  if (servers.size > 0 && !servers.has(server))
+    throw new UsageError(`${given} is a configuration of ${[...servers].join()}, not of ${server}`);
+
+  for (const path of inaccessibleParts([...directories, file], user))
+    output.warn(
+      `${user} cannot read ${path}, so the service cannot start: grant access, use another path, or set --user`,
+    );
+  for (const { key, value } of settings) {
+    if (!SERVER_OF_DATA_KEY.has(key) || value.split(',').every((path) => /^\s*(\/|\$\{)/.test(path)))
+      continue;
     const start = value.startsWith('~/') ? `the home directory of ${user}` : STATE_DIRECTORY;
     output.warn(
       `for the service, ${key}=${value} starts at ${start}: to keep existing data, give its full path`,

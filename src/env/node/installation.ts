@@ -1,4 +1,5 @@
 /** Where this installation is. The paths keep their symbolic links, so that they stay valid after an upgrade. */
+import { spawnSync } from 'node:child_process';
 import { existsSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
@@ -26,11 +27,22 @@ export function commandDirectories(script: string): string[] {
   return isArchive ? [dirname(command)] : [dirname(command), dirname(process.execPath)];
 }
 
-/** The file, or a directory above it, to which only root has access. */
-export function rootOnlyPart(path: string): string | undefined {
-  for (let part = realpathSync(path); part !== dirname(part); part = dirname(part)) {
-    const { uid, gid, mode } = statSync(part);
-    if (uid === 0 && gid === 0 && (mode & 0o005) === 0) return part;
-  }
-  return undefined;
+/** The user's id (`-u`) or group ids (`-G`). A user that does not exist yet has none. */
+function idsOf(user: string, flag: '-u' | '-G'): number[] {
+  const { status, stdout } = spawnSync('id', [flag, user], { encoding: 'utf8' });
+  return status === 0 ? stdout.trim().split(' ').map(Number) : [];
+}
+
+/** The paths, and the directories above them, whose owner, group and mode give `user` no access. */
+export function inaccessibleParts(paths: readonly string[], user: string): Set<string> {
+  const [[userId], groups] = [idsOf(user, '-u'), idsOf(user, '-G')];
+  const parts = new Set<string>();
+  if (userId === 0) return parts;
+  for (const path of paths)
+    for (let part = realpathSync(path); part !== dirname(part); part = dirname(part)) {
+      const { uid, gid, mode } = statSync(part);
+      const readOrSearch = uid === userId ? 0o500 : groups.includes(gid) ? 0o050 : 0o005;
+      if ((mode & readOrSearch) === 0) parts.add(part);
+    }
+  return parts;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { chmodSync, readFileSync, symlinkSync } from 'node:fs';
+import { chmodSync, chownSync, readFileSync, symlinkSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { type Service, unitFile } from '../../../src/cli/process/unit-file.ts';
@@ -82,15 +83,36 @@ describe('streamkeeper systemd-unit', { skip: process.platform !== 'linux' && 'n
     assert.match(stderr, /dataDir=~\/zookeeper starts at the home directory of streamkeeper/);
   });
 
-  it('warns of a file that only root can read', {
+  it("warns of a file or a home directory that the service's user cannot read", async (t) => {
+    const { at, print } = host(t);
+    const warnings = async (user: string) =>
+      (await print(['kafka', 'server.properties', '--user', user])).stderr;
+    chmodSync(at('settings/server.properties'), 0o600);
+    chmodSync(at('settings'), 0o750);
+    if (process.getuid?.() === 0) chownSync(at('settings'), 12_345, 12_345);
+    const stranger = await warnings('not-created-yet');
+    assert.match(stranger, /not-created-yet cannot read .*server.properties,/);
+    assert.match(stranger, /not-created-yet cannot read .*settings-1,/);
+    assert.equal(await warnings(userInfo().username), '');
+  });
+
+  it('does not warn of what the user reads as its owner or through its group', {
     skip: process.getuid?.() !== 0 && 'needs root',
   }, async (t) => {
     const { at, print } = host(t);
+    const idOf = (flag: string) => Number(spawnSync('id', [flag, 'nobody']).stdout);
+    chownSync(at('settings/server.properties'), idOf('-u'), 0);
     chmodSync(at('settings/server.properties'), 0o600);
-    assert.match(
-      (await print(['kafka', 'server.properties'])).stderr,
-      /only root can read .*server.properties/,
-    );
+    chownSync(at('settings'), 0, idOf('-g'));
+    chmodSync(at('settings'), 0o750);
+    const { code, stderr } = await print(['kafka', 'server.properties', '--user', 'nobody']);
+    assert.deepEqual([code, stderr.match(/settings-1/)], [0, null]);
+  });
+
+  it("prints no unit for the other server's configuration", async (t) => {
+    const { code, stdout, stderr } = await host(t).print(['zookeeper', 'server.properties']);
+    assert.deepEqual([code, stdout], [2, '']);
+    assert.match(stderr, /server.properties is a configuration of kafka, not of zookeeper/);
   });
 
   it('prints no unit for a missing file or an invalid user', async (t) => {
