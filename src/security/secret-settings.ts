@@ -17,7 +17,7 @@ export function isSecretKey(key: string): boolean {
 }
 
 const CONNECTOR_SECRET =
-  /(?:user\.info|token|credentials|passphrase|(?<!by|com)pass|pwd|authorization|apikey|[_-]key|^headers|(?:http|sensitive|oauth2\.client)\.headers)$/i;
+  /(?:user\.info|token|credentials|passphrase|(?<!by|com)pass|pwd|authorization|(?:api|private)key|[_-]key|^headers|(?:http|sensitive|oauth2\.client)\.headers)$/i;
 
 /** For connectors and applications, which name their secrets in more ways than Kafka does. */
 export function isSecretConnectorKey(key: string): boolean {
@@ -43,25 +43,38 @@ export function withoutSecrets(text: string): string {
 type Span = readonly [number, number];
 
 /** In each match, one group captures the secret. The matches of different patterns may overlap. */
-const EMBEDDED_SECRETS = [
-  // scheme://user:PASSWORD@host
-  /:\/\/[^\s/:@]*:(?!\d+"[,}\]])([^\s/]+)@/dg,
+const ADDRESS_SECRETS = [
+  // scheme://user:PASSWORD@host, also percent-encoded.
+  /:\/\/[^\s/:@]*:([^\s/]+)@/dg,
+  /%3A%2F%2F(?:(?!%3A|%2F)\S)*%3A((?:(?!%2F)\S)+)%40/dgi,
+  // user:PASSWORD@tcp(host), as in Go's MySQL driver.
+  /(?<!\S)(?:[^\s:]*:\/\/)?[^\s:]*:(?!\/\/)(\S+)@(?:tcp[46]?|unix)\(/dg,
   // https://TOKEN@host. With other schemes, this is a user name.
   /https?:\/\/([^\s/:@?#]+)@/dgi,
   // jdbc:oracle:thin:user/PASSWORD@host
   /jdbc:oracle:\w+:[^\s/:@]+\/([^\s@]{1,200})@/dgi,
-  // A parameter of a URL or a connection string, which may end with a JSON string.
-  /[?&;][\w.-]{0,40}(?:password|secret|token|key|sig)=([^\s&;]+?)(?=[\s&;]|"\s*[,}\]]|$)/dgi,
+  // A parameter of a URL or a connection string, also percent-encoded.
+  /[?&;][\w.-]{0,40}(?:password|secret|token|key|sig)=([^\s&;]+)/dgi,
+  /%(?:3F|26|3B)[\w.-]{0,40}(?:password|pwd|secret|token|key|sig)%3D((?:(?!%26)[^\s&])+)/dgi,
+];
+const TEXT_SECRETS = [
+  // A private key in PEM format.
+  /-----BEGIN [A-Z ]{0,40}PRIVATE KEY-----(.+?)(?=-----END|$)/dgs,
   // An assignment anywhere, as in JAAS. A quoted text is not consumed, because its quote may be a closing one.
-  /(?:passw(?:or)?d|(?<!by|com)pass|pwd|secret|token|api_?key)\s*=(?:\s*(?=["'])|[ \t]*)(?:(?="([^"]+))|(?=\\"([^"]+)\\")|(?='([^']+))|([^\s&;"']+))/dgi,
+  /(?:passw(?:or)?d|(?<!by|com)pass|pwd|secret|token|(?:api|private)_?key)\s*=(?:\s*(?=["'])|[ \t]*)(?:(?="([^"]+))|(?=\\"([^"]+)\\")|(?='([^']+))|([^\s&;"']+))/dgi,
 ];
 
 /** Finds a name, and then the value that follows it. In the value's pattern, the last group that matches captures the secret. */
 type NamedValue = readonly [name: RegExp, value: RegExp];
 
+/** A string, a number, or an array of those. */
+const JSON_VALUE =
+  /"((?=[^"])[^"\\]*(?:\\.[^"\\]*)*)|'([^']+)|(\d+)|\[\s*(?=["'\d])((?:"[^"\\]*(?:\\.[^"\\]*)*"?|'[^']*'?|[^\]"']+)+)/dy;
 const MEMBERS: readonly NamedValue[] = [
   // JSON, also with single quotes.
-  [/["']([\w.-]{1,200})["']\s*:\s*/g, /"((?=[^"])[^"\\]*(?:\\.[^"\\]*)*)|'([^']+)|(\d+)/dy],
+  [/["']([\w.-]{1,200})["']\s*:\s*/g, JSON_VALUE],
+  // A name and a value in JSON, as in Kubernetes.
+  [/"name"\s*:\s*"([\w.-]{1,200})"\s*,\s*"value"\s*:\s*/g, JSON_VALUE],
   // JSON inside a JSON string.
   [/\\"([\w.-]{1,200})\\"\s*:\s*\\"/g, /(?!\\")(.+?)(?=(?<!\\)\\"|$)/dsy],
   // An XML element.
@@ -70,10 +83,13 @@ const MEMBERS: readonly NamedValue[] = [
   [/<name>([\w.-]{1,200})<\/name>\s*<value>/g, /([^<]+)/dy],
   [/\s(?:name|key)="([\w.-]{1,200})"\s+value="/g, /([^"]+)/dy],
 ];
-/** A line of a properties, YAML or environment file, also if it is commented out, continued or followed by a YAML block. */
-const LINE: NamedValue = [
-  /^[ \t#!-]{0,80}(?:export )?([\w.-]{1,200})[ \t]*[=:][ \t]*/gm,
-  /[|>][+-]?[ \t]*[\r\n]+( +)(.*(?:[\r\n]+\1.*)*)|(\S[^\r\n]*(?:(?<=\\)\r?\n[^\r\n]*)*)/dy,
+/** A YAML block, or the rest of a line with its continuation lines. */
+const LINE_VALUE = /[|>][+-]?[ \t]*[\r\n]+( +)(.*(?:[\r\n]+\1.*)*)|(\S[^\r\n]*(?:(?<=\\)\r?\n[^\r\n]*)*)/dy;
+const LINES: readonly NamedValue[] = [
+  // A line of a properties, YAML or environment file, also if it is commented out.
+  [/^[ \t#!-]{0,80}(?:export )?([\w.-]{1,200})[ \t]*[=:][ \t]*/gm, LINE_VALUE],
+  // A name and a value in YAML, as in Kubernetes.
+  [/\bname:[ \t]*["']?([\w.-]{1,200})["']?,?\s+value:[ \t]*/g, LINE_VALUE],
 ];
 
 /** Replacing shorter texts would make messages unreadable, and show where the secret is. */
@@ -95,12 +111,31 @@ function namedSpans(text: string, [name, value]: NamedValue): Span[] {
   return spans;
 }
 
-function secretSpans(key: string, value: string, passwordKeys: ReadonlySet<string>): Span[] {
-  const embedded = EMBEDDED_SECRETS.flatMap((pattern): Span[] =>
-    [...value.matchAll(pattern)].flatMap(({ indices = [] }) =>
+function capturedSpans(text: string, patterns: readonly RegExp[]): Span[] {
+  return patterns.flatMap((pattern) =>
+    [...text.matchAll(pattern)].flatMap(({ indices = [] }) =>
       indices.slice(1).filter((span) => span !== undefined),
     ),
-  ).concat(MEMBERS.flatMap((member) => namedSpans(value, member)));
+  );
+}
+
+/** In valid JSON, replaces the quotes around strings with spaces, which end an address. In other text, a quote may be part of a password. */
+function withoutJsonQuotes(text: string): string {
+  if (!/^\s*[{[]/.test(text)) return text;
+  try {
+    JSON.parse(text);
+  } catch {
+    return text;
+  }
+  return text.replace(/\\.|"/g, (match) => (match === '"' ? ' ' : match));
+}
+
+function secretSpans(key: string, value: string, passwordKeys: ReadonlySet<string>): Span[] {
+  const embedded = [
+    ...capturedSpans(withoutJsonQuotes(value), ADDRESS_SECRETS),
+    ...capturedSpans(value, TEXT_SECRETS),
+    ...MEMBERS.flatMap((member) => namedSpans(value, member)),
+  ];
   const isSecret = value !== '' && (passwordKeys.has(key) || isSecretConnectorKey(key));
   return isSecret ? [[0, value.length], ...embedded] : embedded;
 }
@@ -139,7 +174,8 @@ export function shownConnectorValue(key: string, value: string, passwordKeys: Re
 export function shownSettings(text: string, znodeName = ''): string {
   // Kafka stores JSON objects under the names of topics and users, such as `reset-password`.
   const key = /^\s*\{\s*"/.test(text) ? '' : znodeName;
-  return replaceSpans(text, secretSpans(key, text, new Set()).concat(namedSpans(text, LINE)), HIDDEN);
+  const lines = LINES.flatMap((line) => namedSpans(text, line));
+  return replaceSpans(text, secretSpans(key, text, new Set()).concat(lines), HIDDEN);
 }
 
 /** Hides the secrets in the URLs, connection strings and assignments of a message. */

@@ -42,6 +42,11 @@ const EMBEDDED: readonly (readonly [string, string, ...string[]])[] = [
   ['https://localhost/?key=k3y1&a=1', 'https://localhost/?key=[hidden]&a=1', 'k3y1'],
   ['https://localhost/?sv=1&sig=s1gn', 'https://localhost/?sv=1&sig=[hidden]', 's1gn'],
   ["https://localhost/?password=it's-me", 'https://localhost/?password=[hidden]', "it's-me"],
+  ['https://localhost/?password=ab",cd&a=1', 'https://localhost/?password=[hidden]&a=1', 'ab",cd'],
+  ['db://ann:12",cd@localhost', 'db://ann:[hidden]@localhost', '12",cd'],
+  [String.raw`{"url":"db://h?password=ab\",cd","a":1}`, '{"url":"db://h?password=[hidden]","a":1}'],
+  ['ann:p@:/ss@tcp(localhost:3306)/shop', 'ann:[hidden]@tcp(localhost:3306)/shop', 'p@:/ss'],
+  ['mysql://ann@tcp(localhost:3306)/shop', 'mysql://ann@tcp(localhost:3306)/shop'],
   ['Endpoint=x;SharedAccessKey=k3y1;a=1', 'Endpoint=x;SharedAccessKey=[hidden];a=1', 'k3y1'],
   ['Server=x;PWD=s3cret;a=1', 'Server=x;PWD=[hidden];a=1', 's3cret'],
   ['password=s3cret host=x', 'password=[hidden] host=x', 's3cret'],
@@ -96,11 +101,23 @@ it("hides only the passwords in an application's settings", () => {
     '<property><name>db.password</name>\n<value>§</value></property>',
     '<property name="user" value="shop"/><property name="password" value="§"/>',
     'url=jdbc:oracle:thin:shop/§@db:1521/orders',
+    '{"privateKey":"§","publicKey":"a"}',
+    '-----BEGIN RSA PRIVATE KEY-----§-----END RSA PRIVATE KEY-----',
+    '{"port":1,"dsn":"shop:§@tcp(db:3306)/orders"}',
+    'dsn=mysql://shop:§@unix(/run/db)/orders',
+    'env:\n- name: DB_PASSWORD\n  value: §\n- name: DB_USER\n  value: shop',
+    '[{"name":"DB_PASSWORD","value":"§"},{"name":"DB_USER","value":"shop"}]',
+    'dubbo%3A%2F%2Fdb%3A20880%2Fx%3Fpassword%3D§%26owner%3Dann%40example.com',
+    '{"url":"amqp%3a%2f%2fshop%3a§%40db","a":1}',
   ])
     assert.equal(shownSettings(text.replaceAll('§', 'made-up')), text.replaceAll('§', '[hidden]'));
   assert.equal(
     shownSettings(String.raw`{"password":"a\" b","pwd":1234}`),
     '{"password":"[hidden]","pwd":[hidden]}',
+  );
+  assert.equal(
+    shownSettings('{"password":["a]", "b"],"user":["c"]}'),
+    '{"password":[[hidden]],"user":["c"]}',
   );
   assert.equal(shownSettings('password=a b\\\n  c\nuser=d'), 'password=[hidden]\nuser=d');
   assert.equal(
@@ -112,6 +129,8 @@ it("hides only the passwords in an application's settings", () => {
     '{"bypass":"yes","password":"","token":null,"key":"a"}',
     '{"url":"http://db:8080","owner":"ann@example.com"}',
     'password=\nuser=shop',
+    '{"password":[]}',
+    '- name: DB_PASSWORD\n  valueFrom: vault',
     'url=jdbc:oracle:thin:@//db:1521/orders',
   ])
     assert.equal(shownSettings(text), text);
@@ -135,6 +154,14 @@ it('takes linear time for repetitive settings', { timeout: 20_000 }, () => {
     'pwd: |\n ',
     'jdbc:oracle:thin:a/',
     '<pwd> ',
+    '"pwd":[',
+    String.raw`'pwd':[1\"`,
+    'a:',
+    'a://',
+    '%3A%2F%2Fa%3A',
+    '%3Fkey%3D',
+    'name: pwd ',
+    '-----BEGIN PRIVATE KEY-----',
     ' ',
   ])
     assert.ok(shownSettings(part.repeat(50_000)).length > 0);
