@@ -1,5 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import * as v from 'valibot';
+import { getOrPut } from '../../base/collections.ts';
+import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import type { Env } from '../../env/env.ts';
 import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
@@ -19,6 +21,7 @@ const MAX_TOTAL_BODY_BYTES = 4 * MAX_BODY_BYTES;
 const SMALL_BODY_BYTES = 64 * 1024;
 /** Each stream may have its own consumer and buffers. */
 const MAX_STREAMS = 32;
+const WITH_SEEN = v.object({ seen: v.string() });
 
 export type CallRequest = Pick<HttpRequest, 'method' | 'headers' | 'signal' | 'readBody'>;
 
@@ -31,6 +34,7 @@ export class Dispatcher {
   private readonly handlers: ReadonlyMap<string, AnyHandler>;
   private readonly downloads: Downloads;
   private readonly closing = new AbortController();
+  private readonly limiters = new Map<string, ConcurrencyLimiter>();
   private streams = 0;
   private bodyBytes = 0;
 
@@ -65,7 +69,8 @@ export class Dispatcher {
       const chunks = this.lines(handler(input, signal) as AsyncIterable<unknown>, signal);
       return { status: 200, contentType: 'application/x-ndjson', body: { chunks } };
     }
-    const given = await handler(input, signal);
+    const run = async (): Promise<unknown> => handler(input, signal);
+    const given = await (v.is(WITH_SEEN, input) ? this.limiterOf(name).run(run) : run());
     if (call.kind !== 'download') return json(200, given);
     return json(200, { url: `download/${this.downloads.offer(given as Download)}` });
   }
@@ -84,6 +89,11 @@ export class Dispatcher {
   close(): Promise<void> {
     this.closing.abort();
     return this.parts.clusters.close();
+  }
+
+  /** Runs calls of one name one at a time, so that two cannot both compare `seen` before either writes. */
+  private limiterOf(name: string): ConcurrencyLimiter {
+    return getOrPut(this.limiters, name, () => new ConcurrencyLimiter(1));
   }
 
   private countBody({ headers, signal }: CallRequest): void {

@@ -166,6 +166,15 @@ for (const [name, { other, look, input }] of Object.entries(FORMS))
     await submit(current);
   });
 
+test('of two simultaneous saves of one setting, the second is a conflict', async () => {
+  const save = (value: string) => call('setConfig', { ...setting, key: 'segment.ms', seen: '', value });
+  const results = await Promise.allSettled([save('1000000'), save('2000000')]);
+  assert.deepEqual(results.map((one) => (one.status === 'rejected' ? one.reason.code : 'saved')).sort(), [
+    'STALE',
+    'saved',
+  ]);
+});
+
 test('an editor does not create a connector again that somebody else has deleted', async () => {
   const { other, look, input } = connectorForm('gone');
   await other(1);
