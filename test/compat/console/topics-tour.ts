@@ -74,6 +74,15 @@ export const topicsTour: Tour = {
     await sortBy(page, 'Records', ['shop.orders-copy', 'shop.orders']);
     await look('topics');
     await page.getByRole('link', { name: 'shop.orders-copy' }).click();
+    await tab('Configuration');
+    const policy = rowWith(page, /^cleanup\.policy/);
+    await fillDialog(policy, 'Edit', { value: 'compact' });
+    await policy.getByText('compact', { exact: true }).waitFor();
+    await retention.getByRole('button', { name: 'Edit' }).click();
+    await editor.getByRole('textbox').fill('30');
+    await editor.getByText('New value: 30 ms').waitFor();
+    assert.equal(await editor.getByText('will be permanently deleted').count(), 0);
+    await page.keyboard.press('Escape');
     await fillDialog(page, 'Delete');
     await page.getByLabel('Search topics').fill('orders-copy');
     await page.getByText('No topic matches the search.').waitFor();

@@ -82,9 +82,17 @@ function NewValue(setting: Pick<ConfigRow, 'name' | 'value'>) {
   );
 }
 
+/** Whether the setting can delete records. Retention does not apply to a topic that is only compacted. */
+function deletesRecords({ name }: ConfigRow, rows: readonly ConfigRow[]): boolean {
+  const policy = rows.find((row) => row.name === 'cleanup.policy')?.value;
+  return (
+    DELETES_RECORDS.test(name) && !(name.startsWith('retention.') && policy?.includes('delete') === false)
+  );
+}
+
 function DeletionWarning({ name, value }: Pick<ConfigRow, 'name' | 'value'>) {
   const meaning = withUnit(name, value);
-  if (!DELETES_RECORDS.test(name) || (value === '-1' && meaning !== undefined)) return null;
+  if (value === '-1' && meaning !== undefined) return null;
   const isAge =
     meaning !== undefined && /^(log\.)?retention\.ms$/.test(name) && Number.isSafeInteger(Number(value));
   return <p class="notice warn">{isAge ? t.deletesOlder(meaning) : t.deletes}</p>;
@@ -101,7 +109,7 @@ function typedValue(name: string, typed: string): string | null {
 }
 
 /** Shows what the typed value means, because a number without a unit is easily taken for days. */
-function ValueField({ row }: { row: ConfigRow }) {
+function ValueField({ row, canDelete }: { row: ConfigRow; canDelete: boolean }) {
   const { name, isSensitive } = row;
   const [typed, setTyped] = useState(() => withCodes(row.value ?? ''));
   const value = isSensitive ? null : typedValue(name, typed);
@@ -118,12 +126,17 @@ function ValueField({ row }: { row: ConfigRow }) {
         />
       </Field>
       {withUnit(name, value) !== undefined && <NewValue name={name} value={value} />}
-      <DeletionWarning name={name} value={value} />
+      {canDelete && <DeletionWarning name={name} value={value} />}
     </>
   );
 }
 
-function ResetEffect({ type, name, setting }: Input<'configs'> & { setting: string }) {
+function ResetEffect({
+  type,
+  name,
+  setting,
+  canDelete,
+}: Input<'configs'> & { setting: string; canDelete: boolean }) {
   const reading = useRead('configDefault', { type, name, key: setting });
   return (
     <>
@@ -131,7 +144,7 @@ function ResetEffect({ type, name, setting }: Input<'configs'> & { setting: stri
       <Loaded reading={reading}>
         {({ value }) => (value === null ? <p>{t.notReported}</p> : <NewValue name={setting} value={value} />)}
       </Loaded>
-      <DeletionWarning name={setting} value={reading.data?.value ?? null} />
+      {canDelete && <DeletionWarning name={setting} value={reading.data?.value ?? null} />}
     </>
   );
 }
@@ -142,7 +155,7 @@ export function Configs({ type, name }: Input<'configs'>) {
   const [search, setSearch] = useState('');
   const set = (key: string, value: string | null, seen: string | undefined) =>
     call('setConfig', { type, name, key, seen, value }).then(reading.reload);
-  const buttons = (row: ConfigRow) => (
+  const buttons = (row: ConfigRow, canDelete: boolean) => (
     <div class="row end actions">
       {row.isOwn && (
         <ChangeButton
@@ -152,7 +165,7 @@ export function Configs({ type, name }: Input<'configs'>) {
           seen={configVersion(row)}
           onSubmit={(_, seen) => set(row.name, null, seen)}
         >
-          <ResetEffect type={type} name={name} setting={row.name} />
+          <ResetEffect type={type} name={name} setting={row.name} canDelete={canDelete} />
         </ChangeButton>
       )}
       <ChangeButton
@@ -164,7 +177,7 @@ export function Configs({ type, name }: Input<'configs'>) {
           set(row.name, row.isSensitive ? value : withoutUnit(row.name, fromCodes(value)), seen)
         }
       >
-        <ValueField row={row} />
+        <ValueField row={row} canDelete={canDelete} />
       </ChangeButton>
     </div>
   );
@@ -210,7 +223,7 @@ export function Configs({ type, name }: Input<'configs'>) {
                 sort: (row) => (row.isOwn ? '' : row.source),
                 cell: (row) => <Source row={row} />,
               },
-              { title: '', cell: (row) => row.isReadOnly || buttons(row) },
+              { title: '', cell: (row) => row.isReadOnly || buttons(row, deletesRecords(row, rows)) },
             ]}
           />
         )}
