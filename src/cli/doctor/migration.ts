@@ -8,8 +8,8 @@ import {
   isConvertible,
   NEWER,
   REPLACE_HOST_RANGE,
-  refusesHostRanges,
   STOP_DEAD_LETTERS,
+  supportsHostRanges,
 } from '../../migration/kraft/features.ts';
 import { ZERO_UUID } from '../../wire/kafka/schema/index.ts';
 import { type Finding, shortList } from './finding.ts';
@@ -143,7 +143,7 @@ async function obstacles(
       'ACLs whose host is a CIDR range',
       acls.filter(hasHostRange).map(describeAcl),
       REPLACE_HOST_RANGE,
-      !refusesHostRanges(metadataVersion),
+      !supportsHostRanges(metadataVersion),
     ],
   ];
 }

@@ -2,9 +2,8 @@
 import type { AclBinding, AclBindingFilter, AclPatternType } from '../../clients/kafka/admin/acls.ts';
 import {
   CLUSTER_NAME,
+  effectiveOperations,
   OPERATIONS,
-  OPERATIONS_ON,
-  OPERATIONS_ON_NEW_GROUPS,
   type Operation,
   type ResourceType,
 } from '../../wire/kafka/acl.ts';
@@ -70,8 +69,7 @@ function operationsOf({ operation: lists = [] }: AclFlags): Operation[] {
 
 /** Refuses an ACL that a broker would store, but that would have no effect. */
 function checkEffect({ resourceType, resourceName, patternType }: Resource, operation: Operation): void {
-  const usual = resourceType === 'GROUP' ? OPERATIONS_ON_NEW_GROUPS : OPERATIONS_ON[resourceType];
-  const valid = [...usual, ...(resourceType === 'TRANSACTIONAL_ID' ? ['TWO_PHASE_COMMIT'] : []), 'ALL'];
+  const valid = effectiveOperations(resourceType);
   if (!valid.includes(operation)) {
     throw new UsageError(
       `${spelled([operation])} does not apply to a ${spelled([resourceType])}: specify ${spelled(valid)}`,

@@ -36,10 +36,10 @@ export function hasHostRange({ host }: { readonly host: string }): boolean {
 }
 
 /**
- * Whether such a host blocks the conversion of a cluster with this level of `metadata.version`, which a cluster in
- * ZooKeeper mode lacks. Only a level above that of 4.3 shows that Kafka 4.4 is involved, and 4.4 creates ranges only there.
+ * Whether a cluster with this level of `metadata.version`, which ZooKeeper mode lacks, is known to match ranges.
+ * Only a level above that of 4.3 shows that Kafka 4.4 is involved, and 4.4 creates ranges only there.
  */
-export function refusesHostRanges(metadataVersion: number | undefined): boolean {
+export function supportsHostRanges(metadataVersion: number | undefined): boolean {
   return metadataVersion !== undefined && metadataVersion > METADATA_VERSION_4_3;
 }
 
@@ -53,7 +53,7 @@ export function describeAcl(acl: Readonly<Record<keyof Acl, string>>): string {
 }
 
 export function checkAclHosts({ acls, metadataVersion }: ClusterState): Finding[] {
-  const report = refusesHostRanges(metadataVersion) ? blocker : warning;
+  const report = supportsHostRanges(metadataVersion) ? blocker : warning;
   return acls
     .filter(hasHostRange)
     .map((acl) =>

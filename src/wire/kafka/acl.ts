@@ -70,6 +70,12 @@ export const OPERATIONS_ON_NEW_GROUPS: readonly Operation[] = [
   'ALTER_CONFIGS',
 ];
 
+/** The operations that an ACL can usefully have for a resource type, in any version of Kafka. */
+export function effectiveOperations(resourceType: ResourceType): string[] {
+  const usual = resourceType === 'GROUP' ? OPERATIONS_ON_NEW_GROUPS : OPERATIONS_ON[resourceType];
+  return [...usual, ...(resourceType === 'TRANSACTIONAL_ID' ? ['TWO_PHASE_COMMIT'] : []), 'ALL'];
+}
+
 /** The target of an ACL: one resource, all of a type (the literal `*`), or all with a name prefix. */
 export interface ResourcePattern {
   readonly resourceType: ResourceType;
@@ -100,7 +106,7 @@ export function pascalCase(word: string): string {
 
 const OCTET = /(?:25[0-5]|(?:2[0-4]|1\d|[1-9])?\d)/.source;
 const HEXTET = /(?:0|[1-9a-f][\da-f]{0,3})/.source;
-/** Brokers compare a host as text with the client's address, in the form of Java's `getHostAddress`. */
+/** Brokers compare a host as text with the client's address, in the form of Java's `getHostAddress`. No client's address is all zeros. */
 export const EFFECTIVE_HOST = new RegExp(
-  String.raw`^(?:\*|${OCTET}(?:\.${OCTET}){3}|${HEXTET}(?::${HEXTET}){7}(?:%\S+)?)$`,
+  String.raw`^(?![0.:]+$)(?:\*|${OCTET}(?:\.${OCTET}){3}|${HEXTET}(?::${HEXTET}){7}(?:%\S+)?)$`,
 );

@@ -20,7 +20,7 @@ export const accessTour: Tour = {
     await remove('Delete');
 
     await page.getByRole('link', { name: 'Users' }).click();
-    await fillDialog(page, 'Set password', { user: name, password: 'correct horse' });
+    await fillDialog(page, 'Set password', { user: 'carol<b id="planted">', password: 'correct horse' });
     await row.getByText('SCRAM-SHA-512').waitFor();
     await look('access-users');
     await remove('Delete');
