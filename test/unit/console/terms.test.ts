@@ -62,7 +62,9 @@ describe('the console and the lab use one term for each concept', () => {
   });
 
   it('in Chinese', () => {
-    const chinese = phrases.filter((phrase) => HAN.test(phrase));
+    // A lesson may follow a term with the tutorials' word for it, in parentheses.
+    const withoutAliases = phrases.map((phrase) => phrase.replace(/（也称\p{Script=Han}+）/gu, ''));
+    const chinese = withoutAliases.filter((phrase) => HAN.test(phrase));
     assert.deepEqual(synonymsIn(chinese, CHINESE), []);
   });
 });
