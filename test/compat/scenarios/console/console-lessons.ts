@@ -55,7 +55,7 @@ const EXPLAINED: Record<LessonId, readonly [RegExp, RegExp]> = {
     /服务器 2 成为 epoch 1 的 Leader.*服务器 [13] 成为/s,
   ],
   fiveServers: [/Server 3 became the leader of epoch 1/, /服务器 3 成为 epoch 1 的 Leader/],
-  write: [/it waited.*note-3\s+2\/5 → 3\/5/s, /等到第三台.*note-3\s+2\/5 → 3\/5/s],
+  write: [/fewer waited.*note-3\s+2\/5 → 3\/5/s, /等到第三台.*note-3\s+2\/5 → 3\/5/s],
   fiveZxids: [
     /Server 2 became.*\(1, 1:8, 2\).*\(1, 1:7, 4\)/s,
     /服务器 2 成为.*\(1, 1:8, 2\).*\(1, 1:7, 4\)/s,
