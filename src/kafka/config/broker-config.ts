@@ -401,6 +401,8 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
       warnings.push(`${where}: ${key} has no effect here`);
     } else if (key === 'log.dir' && value !== (layers.static.get('log.dirs') ?? value)) {
       warnings.push(`${where}: log.dir has no effect, because log.dirs is set: the logs are in log.dirs`);
+    } else if (key === 'log.flush.interval.ms' && !layers.static.has('log.flush.scheduler.interval.ms')) {
+      warnings.push(`${where}: ${key} has no effect without log.flush.scheduler.interval.ms: set that too`);
     }
   }
   return warnings;

@@ -224,6 +224,11 @@ test('neither warnings nor a printed configuration show a secret, also one whose
 test('a log.dir that log.dirs overrides, and a comment that wraps without #, get a warning that fits', () => {
   const warningsOf = (text: string) =>
     loadBrokerConfig(readServerProperties(Buffer.from(`zookeeper.connect=zk\n${text}`), 'f')).warnings.join();
+  assert.match(
+    warningsOf('log.flush.interval.ms=1000'),
+    /log.flush.interval.ms has no effect without log.flush.scheduler.interval.ms/,
+  );
+  assert.equal(warningsOf('log.flush.interval.ms=1000\nlog.flush.scheduler.interval.ms=1000'), '');
   assert.match(warningsOf('log.dirs=/a\nlog.dir=/b'), /^f, line 3: log.dir has no effect, because log.dirs/);
   assert.equal(warningsOf('log.dir=/a') + warningsOf('log.dirs=/a\nlog.dir=/a'), '');
   assert.match(warningsOf('# Must be\nunique'), /^f, line 3: .*if it is a comment, start it with #/);
