@@ -173,6 +173,21 @@ describe('the last in-sync replica, after it has lost its log', () => {
       assert.ok(logged(cluster, /may have lost records: its host stopped without a clean shutdown/));
     }));
 
+  it('waits for the others after a kill, if recovery has truncated a damaged batch that no checkpoint covers', () =>
+    new ClusterSimulation(9).run(3, async (cluster) => {
+      await cluster.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '2' });
+      await send(cluster, 10);
+      for (const id of [1, 2, 3]) cluster.kill(id);
+      const segment = cluster.host(1).disk.tree.file('/kafka/ledger-0/00000000000000000000.log');
+      segment?.write(Buffer.from('E'), segment.size / 2 - 'entry'.length);
+      await start(cluster, 1, 2, 3);
+      await inSync(cluster, 3);
+      for (const id of [1, 2, 3]) assert.equal(recordsOf(cluster, id), 10);
+      assert.ok(
+        logged(cluster, /may have lost records: its log was truncated at a damaged or partial batch/),
+      );
+    }));
+
   it('leads after a power failure once min.insync.replicas is lowered, which loses what only the others have', () =>
     new ClusterSimulation(9).run(3, async (cluster) => {
       await cluster.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '2' });

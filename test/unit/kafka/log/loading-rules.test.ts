@@ -323,6 +323,16 @@ describe('a log directory whose log ends at offset 2', () => {
         { checkpoints: { replication: 3 } },
         { ...usual, shortened: ['unflushed'] },
       ],
+      [
+        'may have lost records if recovery has truncated a damaged batch',
+        { segments: { 0: corrupted(batches(0, 1, 2)) } },
+        { ...usual, shortened: ['damaged'], warnings: 2 },
+      ],
+      [
+        'may have lost records if recovery has dropped the segments after a gap',
+        { segments: { 0: batches(0, 1), 3: batches(3) } },
+        { ...usual, shortened: ['damaged'], warnings: 1 },
+      ],
       ['misses a log that a checkpoint lists', checkpoint('u 0 0'), { ...usual, gone: ['u-0'] }],
       [
         'does not count a future log as shortened',
@@ -383,7 +393,7 @@ describe('the index of the segment from 10 to 20', () => {
       ['is rebuilt with an offset entry below its base', ['.index', int32s(-1, 0)], true],
       ['is rebuilt with an offset entry at its end', ['.index', int32s(10, 0)], true],
       ['is rebuilt with a partial offset entry', ['.index', int32s(0)], true],
-      ['is kept with a time entry at its base', ['.timeindex', int32s(0, 5, 0)], false],
+      ['is kept with a time entry at its base', ['.timeindex', int32s(0, 1000, 0)], false],
       ['is rebuilt with a time entry below its base', ['.timeindex', int32s(0, 5, -1)], true],
       ['is rebuilt with descending timestamps', ['.timeindex', int32s(0, 5, 0, 0, 4, 1)], true],
       ['is rebuilt with a partial time entry', ['.timeindex', int32s(0)], true],
@@ -392,6 +402,57 @@ describe('the index of the segment from 10 to 20', () => {
       ['is rebuilt with a marker at its end', ['.txnindex', aborted(20)], true],
       ['is rebuilt with an unknown entry version', ['.txnindex', aborted(10, 1)], true],
       ['is rebuilt with a partial transaction entry', ['.txnindex', int32s(0)], true],
+    ],
+  );
+});
+
+describe('retention, for a segment whose newest record is a second old', () => {
+  const nowMs = recordingEnv().clock.nowMs();
+  const segment = Buffer.concat(
+    [nowMs - 2000, nowMs - 1000].map((timestamp, offset) => replicatedBatch(offset, 1, { timestamp })),
+  );
+  const entry = (timestamp: number, offset: number) => {
+    const bytes = Buffer.alloc(12);
+    bytes.writeBigInt64BE(BigInt(timestamp));
+    bytes.writeInt32BE(offset, 8);
+    return bytes;
+  };
+  itEach(
+    async ({ index, ...stored }: Partial<Stored> & { index: Buffer }) => {
+      const { log, env } = await load({
+        segments: { 0: segment, 2: batches() },
+        files: { [fileName(0, '.timeindex')]: index },
+        checkpoints: { replication: 2 },
+        isClean: true,
+        config: { retentionMs: 1500 },
+        ...stored,
+      });
+      log?.applyRetention();
+      const isRebuilt = env.logged.warn.some((line) => line.startsWith('Rebuilding'));
+      return { logStartOffset: log?.logStartOffset, isRebuilt };
+    },
+    [
+      ['keeps it', { index: entry(nowMs - 1000, 1) }, { logStartOffset: 0, isRebuilt: false }],
+      [
+        'keeps it although its time index has only zeros',
+        { index: Buffer.alloc(120) },
+        { logStartOffset: 0, isRebuilt: true },
+      ],
+      [
+        'keeps it also as the active segment',
+        { index: Buffer.alloc(120), segments: { 0: segment } },
+        { logStartOffset: 0, isRebuilt: true },
+      ],
+      [
+        'keeps it although its time index lacks the last entry',
+        { index: entry(nowMs - 2000, 0) },
+        { logStartOffset: 0, isRebuilt: true },
+      ],
+      [
+        'keeps its indexes if only a damaged batch is later than their last entry',
+        { index: entry(nowMs - 1200, 0), segments: { 0: corrupted(segment), 2: batches() } },
+        { logStartOffset: 0, isRebuilt: false },
+      ],
     ],
   );
 });
