@@ -10,8 +10,9 @@ import {
   ResponseReservation,
 } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { BatchField, batchesOf } from '../../../../src/wire/kafka/records/batch.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
-import { BATCH_BYTES, logBed } from '../../../support/kafka/log-bed.ts';
+import { BATCH_BYTES, corrupted, logBed, replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 import { NoRoom } from '../../../support/kafka/no-room.ts';
 import { A } from '../../../support/kafka/replica-bed.ts';
@@ -124,6 +125,73 @@ it('recovery truncates at damage above the recovery point, also after it has pas
   assert.deepEqual([log.damage?.firstOffset, await consume(log, 6)], [5, [6, 7]]);
 });
 
+describe('recovery after a crash, with a damaged batch among the flushed ones,', () => {
+  const ordinary = (offset: number) => replicatedBatch(offset, 0, { timestamp: 1000 + offset });
+
+  /** Changes the checksum of the second of three batches, which has this value. */
+  async function recoveredAround(value: Buffer) {
+    const { pathOf, flip, load } = await storedLog(
+      (log) => {
+        log.appendAsLeader(ordinary(0), 0);
+        log.appendAsLeader(buildBatch([{ timestamp: 1001, key: null, value }]), 0);
+        log.appendAsLeader(testBatch({ timestamp: 1002 }), 0);
+      },
+      { maxMessageBytes: 2 ** 21 },
+    );
+    flip(pathOf('.log'), BATCH_BYTES + BatchField.crc);
+    const { log } = await load('a crash');
+    return [await consume(log, 0), await consume(log, 2), log.logEndOffset];
+  }
+  const AROUND = [[0, 'CORRUPT_MESSAGE'], [2], 3];
+
+  it('takes nothing in its value for the next batch', async () => {
+    const withLength = (length: number) => {
+      const bytes = ordinary(1);
+      bytes.writeInt32BE(length, BatchField.length);
+      return bytes;
+    };
+    const similar = [
+      ordinary(0),
+      ordinary(4),
+      corrupted(ordinary(1)),
+      withLength(-20),
+      withLength(2 ** 31 - 1),
+    ];
+    assert.deepEqual(await recoveredAround(Buffer.concat(similar)), AROUND);
+  });
+
+  it('finds the next batch after a megabyte', async () => {
+    // The search starts at the second byte of the damaged batch, and reads a megabyte at a time.
+    const overhead =
+      buildBatch([{ timestamp: 1001, key: null, value: Buffer.alloc(2 ** 20) }]).length - 2 ** 20;
+    for (const bytes of [2 ** 20 - 10, 2 ** 20 + 10])
+      assert.deepEqual(await recoveredAround(Buffer.alloc(bytes - overhead)), AROUND);
+  });
+
+  it('truncates it if no intact batch follows', async () => {
+    const { pathOf, flip, load } = await storedLog(numbered);
+    flip(pathOf('.log'), RECORDS * BATCH_BYTES - 2);
+    const { log } = await load('a crash');
+    assert.deepEqual([await consume(log, 0), log.damage], [range(0, RECORDS - 1), undefined]);
+  });
+
+  for (const [field, byte, mask, served] of [
+    ['magic', BatchField.magic, 4, [0, 3]],
+    // A reader cannot tell which of the two base offsets is wrong.
+    ['base offset', 7, 6, [0]],
+  ] as const)
+    it(`keeps the batches of a compacted log around it, if its ${field} has changed`, async () => {
+      const fill = (log: UnifiedLog): void => {
+        for (const offset of [0, 3, 6, 9]) log.appendAsFollower(ordinary(offset), 0);
+      };
+      const { pathOf, flip, load } = await storedLog(fill, { compact: true });
+      flip(pathOf('.log'), 2 * BATCH_BYTES + byte, mask);
+      const { log } = await load('a crash');
+      assert.equal(log.sizeBytes, 4 * BATCH_BYTES);
+      assert.deepEqual([await consume(log, 0), await consume(log, 9)], [[...served, 'CORRUPT_MESSAGE'], [9]]);
+    });
+});
+
 it('the gaps of a compacted log are not damage', async () => {
   const offsets = [0, 3, 4, 9, 20, 22, 23, 30];
   const fill = (log: UnifiedLog): void => {
@@ -173,8 +241,8 @@ describe('a transaction index', () => {
     { producerId: 1n, firstOffset: 0 },
     { producerId: 3n, firstOffset: 4 },
   ];
-  const abortedIn = (log: UnifiedLog) =>
-    log.readAsync({ ...READ, startOffset: 0, isolation: 'last-stable-offset' }).then(
+  const abortedIn = (log: UnifiedLog, startOffset = 0) =>
+    log.readAsync({ ...READ, startOffset, isolation: 'last-stable-offset' }).then(
       ({ abortedTransactions }) => abortedTransactions,
       ({ error }: LogError) => error,
     );
@@ -213,5 +281,54 @@ describe('a transaction index', () => {
     flip(pathOf('.log'), marker.end - 1);
     const { log } = await load('a crash');
     assert.deepEqual(log.cleanable.segments.active.transactionIndex.all().next().value?.producerId, 1n);
+  });
+
+  it('keeps the entry of a damaged abort marker, and of an earlier one only once', async () => {
+    const { env, pathOf, flip, load } = await storedLog((log) => {
+      transactions(log);
+      log.appendAsLeader(testBatch(), 0);
+    });
+    const marker = batchesOf(env.disk.readFile(pathOf('.log')))[5] ?? assert.fail();
+    const entries = env.disk.readFile(pathOf('.txnindex'));
+    flip(pathOf('.log'), marker.end - 1);
+    await load('a crash');
+    assert.deepEqual(env.disk.readFile(pathOf('.txnindex')), entries);
+  });
+
+  it('that cannot be parsed is rebuilt in recovery after a crash', async () => {
+    const { pathOf, flip, load } = await storedLog(transactions);
+    flip(pathOf('.txnindex'), 1);
+    assert.deepEqual(await abortedIn((await load('a crash')).log), ABORTED);
+  });
+
+  /** Producer 1 commits offset 0, and aborts offset 2 in the next segment. */
+  function acrossSegments(log: UnifiedLog): void {
+    const send = (baseSequence: number) =>
+      log.appendAsLeader(testBatch({ producerId: 1n, baseSequence, transactional: true }), 0);
+    send(0);
+    log.appendAsLeader(endMarker('COMMIT', 1n), 0, 'coordinator');
+    send(1);
+    log.roll();
+    log.appendAsLeader(endMarker('ABORT', 1n), 0, 'coordinator');
+  }
+
+  it('whose transaction starts at an earlier marker of its producer gives an error', async () => {
+    const { pathOf, flip, load } = await storedLog(acrossSegments);
+    flip(pathOf('.txnindex', 3), 17, 3);
+    assert.equal(await abortedIn((await load()).log), 'CORRUPT_MESSAGE');
+  });
+
+  it('is used if retention has deleted the first batch of a transaction', async () => {
+    const { log } = await (await storedLog(acrossSegments)).load();
+    log.maybeIncrementLogStartOffset(3, 'DeleteRecords');
+    log.deleteOldSegments();
+    assert.equal(log.segmentCount, 1);
+    assert.deepEqual(await abortedIn(log, 3), [{ producerId: 1n, firstOffset: 2 }]);
+  });
+
+  it('is used if the first batch of a transaction has a damaged producer id', async () => {
+    const { env, pathOf, flip, load } = await storedLog(acrossSegments);
+    flip(pathOf('.log'), env.disk.readFile(pathOf('.log')).length - BATCH_BYTES + BatchField.producerId);
+    assert.deepEqual(await abortedIn((await load()).log, 3), [{ producerId: 1n, firstOffset: 2 }]);
   });
 });
