@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { CreateTopics } from '../../support/kafka/pairs.ts';
+import { CreateTopics, DeleteTopics } from '../../support/kafka/pairs.ts';
 
 const ALLOW = { 'streamkeeper.allow.missing.logs': 'true' };
 
@@ -74,6 +74,38 @@ describe('a broker with a new log directory', () => {
       await cluster.startBroker(1, { 'log.dirs': '/kafka,/more' });
       await cluster.until('it is served', () => isInSync(cluster, 'orders'));
     }));
+
+  it('starts on a replaced disk if the missing partitions are being deleted', () =>
+    new ClusterSimulation(1).run(2, async (cluster) => {
+      await create(cluster, 'orders', [[1]]);
+      await unmount(cluster, '/kafka');
+      await cluster.until('broker 2 is the controller', async () => (await cluster.controllerId()) === 2);
+      await cluster.askController(DeleteTopics, 4, { topicNames: ['orders'], timeoutMs: 1000 });
+      await cluster.startBroker(1);
+      await cluster.sim.advance(1000);
+      await create(cluster, 'orders', [[1]]);
+    }));
+
+  for (const when of ['before', 'during'])
+    it(`starts if another disk fails ${when} the start, and does not replace the logs of that disk`, (t) =>
+      new ClusterSimulation(1).run(1, async (cluster) => {
+        await create(cluster, 'orders', [[1]]);
+        await cluster.stop(1);
+        const host = cluster.host(1);
+        const { disk } = host.restart();
+        const fail = () => host.disk.faults.failedDevices.add('/kafka');
+        if (when === 'before') fail();
+        t.mock.method(disk, 'listAsync', async (path: string) => {
+          fail();
+          return disk.list(path);
+        });
+        await cluster.startBroker(1, { 'log.dirs': '/kafka,/more' });
+        await create(cluster, 'new', [[1]]);
+        assert.deepEqual(
+          disk.list('/more').filter((name) => name.endsWith('-0')),
+          ['new-0'],
+        );
+      }));
 
   it('starts on a replaced disk if its partitions have other replicas, or never had a leader', () =>
     new ClusterSimulation(1).run(2, async (cluster) => {

@@ -171,6 +171,18 @@ describe('a coordinator partition', () => {
     }
   });
 
+  it('is not served after a read error that cannot pass, until the next election', async () => {
+    const { runtime, log, time, warnings } = runtimeWith([batchOf('a')]);
+    log.readError = ErrorCode.UNKNOWN_SERVER_ERROR;
+    await runtime.elect(0, 5);
+    log.readError = undefined;
+    time.advance(60_000);
+    await settle();
+    assert.deepEqual([runtime.status(0), warnings.length], ['failed', 1]);
+    await runtime.elect(0, 6);
+    assert.equal(runtime.status(0), 'active');
+  });
+
   it('loads a large batch over several turns, and stops at a resignation', async () => {
     const { runtime, time, taken } = runtimeWith([batchOf(...Array(100).fill('a'))], 1);
     const elected = runtime.elect(0, 5);
