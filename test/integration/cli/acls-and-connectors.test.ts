@@ -47,6 +47,13 @@ describe('the acl commands', () => {
     assert.equal((await acl(`delete ${ann} --allow`)).code, 1);
   });
 
+  it('accept the operations of Kafka 4 for the resource types that have them', async () => {
+    const add = async (line: string) => (await acl(`add --principal User:bob --operation ${line}`)).code;
+    assert.equal(await add('DescribeConfigs --group g'), 0);
+    assert.equal(await add('TwoPhaseCommit --transactional-id t'), 1, 'only the broker refuses it');
+    assert.equal(await add('TwoPhaseCommit --topic t'), 2);
+  });
+
   it('refuse ACLs without effect and a deletion of everything, and report denials', async () => {
     for (const [line, message] of [
       ['add --principal ann --operation read --topic t', /TYPE:NAME/],
@@ -97,6 +104,8 @@ it('the connector commands create, update, stop, reset and delete a connector', 
   assert.equal(stored.topic, 'other');
   assert.match(warnings.join(), /batch\.sise.*batch\.size/);
   assert.equal((await connector('restart lines')).code, 0);
+  assert.equal((await connector('restart other')).error.code, 'NOT_FOUND');
+  assert.equal((await connector('restart lines --task 7')).error.code, 'NOT_FOUND');
   assert.equal((await connector('offsets lines --reset')).error.code, 'REFUSED');
   await connector('stop lines');
   while ((await connector('list')).connectors[0].state !== 'STOPPED') t.signal.throwIfAborted();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { createAdmin } from '../../../src/clients/kafka/index.ts';
@@ -76,12 +76,14 @@ describe("the images' start program", { skip: process.platform === 'win32' }, ()
     const { path, serve } = machine(t);
     const zookeeper = await serve(['zookeeper', path('zoo.cfg')], {
       ZOO_DATA_DIR: path('zookeeper'),
+      ZOO_MY_ID: '2',
       ZOO_CFG_EXTRA: 'clientPort=0 clientPortAddress=127.0.0.1',
       ZOO_ENABLE_ADMIN_SERVER: 'no',
       ZOO_ENABLE_AUTH: 'yes',
       ZOO_SERVER_USERS: 'kafka',
       ZOO_SERVER_PASSWORDS: PASSWORD,
     });
+    assert.equal(readFileSync(path('zookeeper/myid'), 'utf8'), '2\n');
     const { daemon, address } = await serve(['run', path('kafka.properties')], {
       ...SASL,
       KAFKA_CFG_ZOOKEEPER_CONNECT: zookeeper.address('ZooKeeper'),

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { expandHome, expandLogDirs } from '../../../src/cli/common/home-paths.ts';
 import { loadZooCfg } from '../../../src/cli/common/load-zoo-cfg.ts';
+import { serveBroker } from '../../../src/cli/process/broker-foreground.ts';
 import { refuseNewSampleDirectory } from '../../../src/cli/process/temporary-data.ts';
+import { serveZooKeeper } from '../../../src/cli/process/zookeeper-foreground.ts';
 import { nodesOf } from '../../../src/cli/subcommands/migrate-sources.ts';
 import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
 import { replaceFile } from '../../../src/storage/replace-file.ts';
@@ -52,6 +54,13 @@ describe("the broker's sample", () => {
     const [node] = nodesOf(env, 'to-kraft', { config: ['/server.properties'] });
     assert.equal(node?.properties.get('listeners'), 'PLAINTEXT://127.0.0.1:9092');
     assert.deepEqual(node?.logDirs, [join(homedir(), 'streamkeeper-data/kafka-logs')]);
+  });
+
+  it('keeps its own listeners in a conversion', () => {
+    const env = recordingEnv();
+    replaceFile(env.disk, '/server.properties', Buffer.from(`${text}\nlisteners=PLAINTEXT://one:9094`));
+    const [node] = nodesOf(env, 'to-kraft', { config: ['/server.properties'] });
+    assert.equal(node?.properties.get('listeners'), 'PLAINTEXT://one:9094');
   });
 
   for (const [line, ...hosts] of [
@@ -129,6 +138,20 @@ describe('a data directory that starts with ~/', () => {
     assert.equal(expandLogDirs(NO_FILES, 'ssl.key.password', '~/c'), '~/c');
   });
 
+  it('is refused in a list if the home directory has a comma', (t) => {
+    const name = process.platform === 'win32' ? 'USERPROFILE' : 'HOME';
+    const before = process.env[name];
+    t.after(() => {
+      if (before === undefined) delete process.env[name];
+      else process.env[name] = before;
+    });
+    process.env[name] = join(homedir(), 'a,b');
+    assert.throws(() => expandLogDirs(NO_FILES, 'log.dirs', '~/c'), {
+      key: 'log.dirs',
+      message: /has a comma/,
+    });
+  });
+
   it('stays in a directory named ~ if an earlier start has created it there', () => {
     const { disk } = recordingEnv();
     disk.makeDirectory('~/data');
@@ -152,6 +175,26 @@ describe('the first start from the samples after an upgrade from 0.12.0', () => 
       start(`/var/streamkeeper-data/${name}`);
       disk.makeDirectory(directory);
       start();
+      refuseNewSampleDirectory(disk, name, ['/data']);
     });
   }
+
+  it('is refused by both servers', async () => {
+    const env = recordingEnv();
+    putFile(env.disk, '/tmp/zookeeper/version-2/.cluster-events');
+    putFile(env.disk, '/zoo.cfg', sample('zoo_sample.cfg'));
+    await assert.rejects(serveZooKeeper(env, loadZooCfg(env.disk, '/zoo.cfg')), /move \/tmp\/zookeeper into/);
+    putFile(env.disk, '/tmp/kafka-logs/.cluster-events');
+    // A broker without process.roles would change the engine's flags for this process.
+    const node = [
+      'process.roles=broker,controller',
+      'node.id=1',
+      'listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:9093',
+      'controller.listener.names=CONTROLLER',
+      'controller.quorum.voters=1@127.0.0.1:9093',
+      'log.dirs=~/streamkeeper-data/kafka-logs',
+    ];
+    putFile(env.disk, '/server.properties', node.join('\n'));
+    await assert.rejects(serveBroker(env, '/server.properties'), /move \/tmp\/kafka-logs into/);
+  });
 });

@@ -123,6 +123,23 @@ test('to-kraft says which defaults end, with a warning where the cluster relies 
   );
 });
 
+test('to-kraft does not mention the end of a default that the file has turned off', () => {
+  const settings = {
+    'streamkeeper.allow.missing.logs': 'true',
+    'streamkeeper.share.auto.offset.reset': 'latest',
+  };
+  const text = JSON.stringify(toKraft(settings, stateWith({})).findings);
+  assert.match(text, /Set share.isolation.level=read_committed for each share group/);
+  assert.doesNotMatch(text, /missing disks/);
+});
+
+test('a lower limit for future timestamps in KRaft mode is a warning', () => {
+  const state = stateWith({});
+  const files = new Map([[1, mapOf(BROKER)]]);
+  const { findings } = compareSettings({ mode: 'zookeeper', state, files }, { mode: 'kraft', state, files });
+  assert.match(told(findings, 'warning'), /log.message.timestamp.after.max.ms changes from \d+ to 3600000/);
+});
+
 test('to-kraft writes the derived settings of the share state topic', () => {
   const { file, report } = toKraft(
     { 'offsets.topic.replication.factor': '1', 'offsets.topic.num.partitions': '5' },

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { consume } from '../../../src/cli/subcommands/consume.ts';
+import { positionInGroup } from '../../../src/cli/subcommands/consume-positions.ts';
+import { describeGroups } from '../../../src/cli/subcommands/describe-group.ts';
+import { resetGroup } from '../../../src/cli/subcommands/group-reset.ts';
+import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { DoctorCluster } from '../../support/doctor/cluster.ts';
+import { subcommandContext } from '../../support/subcommand-context.ts';
+
+const FIRST = { topic: 'orders', partition: 0 };
+
+/** The topic `orders` has the values a, b and c in partition 0, and x in partition 1. */
+function withOrders(test: (cluster: DoctorCluster) => Promise<void>) {
+  const cluster = new DoctorCluster({ settings: { 'offsets.topic.num.partitions': '1' } });
+  return cluster.run(1, async () => {
+    await cluster.createTopic('orders', [[1], [1]]);
+    await cluster.createTopic('__consumer_offsets', [[1]], { 'cleanup.policy': 'compact' });
+    await send(cluster, 0, 'abc');
+    await send(cluster, 1, 'x');
+    await test(cluster);
+  });
+}
+
+async function send(cluster: DoctorCluster, partition: number, values: string): Promise<void> {
+  await using producer = new Producer(cluster.sim.host('producer').env, cluster.client);
+  for (const value of values) await producer.send({ topic: 'orders', partition, value });
+}
+
+function contextOf<Flags>(cluster: DoctorCluster, flags: Flags, name: string) {
+  const { env } = cluster.sim.host('operator');
+  return subcommandContext(env, { bootstrapServer: 'broker-1:9092', ...flags }, [name]);
+}
+
+it('consume --offset starts at the end of a partition that is shorter', () =>
+  withOrders(async (cluster) => {
+    const finite = contextOf(cluster, { offset: '2', exit: true }, 'orders');
+    await consume(finite);
+    assert.equal(finite.stdout.join(''), 'c');
+
+    const following = contextOf(cluster, { offset: '2', count: 2 }, 'orders');
+    const consuming = consume(following);
+    await cluster.sim.advance(2000);
+    await send(cluster, 1, 'y');
+    await consuming;
+    assert.equal(following.stdout.join(''), 'cy');
+  }));
+
+it('consume --group does not apply --offset if another member has committed since the start', () =>
+  withOrders(async (cluster) => {
+    await cluster.admin().alterConsumerGroupOffsets('g', [{ ...FIRST, offset: 2 }]);
+    const context = contextOf(cluster, { group: 'g' }, 'orders');
+    await using consumer = new Consumer(context.env, { ...cluster.client, groupId: 'g' });
+    consumer.assign([FIRST]);
+    await positionInGroup(context, consumer, [FIRST], { offset: 1 });
+    assert.equal(await consumer.position(FIRST), 2);
+  }));
+
+it('group describe warns of records that were deleted unread, and a reset over them keeps the metadata', () =>
+  withOrders(async (cluster) => {
+    const admin = cluster.admin();
+    await admin.alterConsumerGroupOffsets('g', [{ ...FIRST, offset: 0, metadata: 'time' }]);
+    await admin.deleteRecords([{ ...FIRST, beforeOffset: 2 }]);
+    const described = contextOf(cluster, {}, 'g');
+    await describeGroups(described);
+    assert.match(described.stderr.join(), /deleted before group g read them.*: 2 in orders-0$/);
+
+    const afterReset = async () => {
+      await resetGroup(contextOf(cluster, { to: 'earliest' }, 'g'));
+      const [stored] = (await admin.listConsumerGroupOffsets(['g'])).get('g')?.values() ?? [];
+      return [stored?.offset, stored?.metadata];
+    };
+    assert.deepEqual(await afterReset(), [2, 'time']);
+    assert.deepEqual(await afterReset(), [2, ''], 'a reset that skips nothing clears the metadata');
+  }));
