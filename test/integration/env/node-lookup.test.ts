@@ -144,3 +144,9 @@ it('each address of a host gets a second, or half of a shorter timeout', (t) => 
     { port: 5432, host: 'far.invalid', autoSelectFamilyAttemptTimeout: 1000 },
   ]);
 });
+
+it('a PostgreSQL socket connects to the path of a Unix socket', (t) => {
+  const { mock } = t.mock.method(Socket.prototype, 'connect', () => undefined);
+  createPostgresSocket().connect('/sockets/.s.PGSQL.5432');
+  assert.deepEqual(mock.calls[0]?.arguments, ['/sockets/.s.PGSQL.5432']);
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -70,4 +71,24 @@ describe('stores in lmdb', () => {
       },
     };
   }, [7, 8, 9]);
+});
+
+it('a write to a full state directory is rejected, and the database can be closed', {
+  skip: !existsSync('/usr/bin/prlimit') && 'needs prlimit',
+  timeout: 60_000,
+}, async (t) => {
+  const path = mkdtempSync(join(tmpdir(), 'streams-state-'));
+  const directory = await openLmdb(path);
+  const database = directory.open('full');
+  // A file size limit makes writes fail as a full disk does.
+  const prlimit = (...args: string[]) => execFileSync('/usr/bin/prlimit', [`--pid=${process.pid}`, ...args]);
+  const usual = String(prlimit('--fsize', '--output=SOFT', '--noheadings')).trim();
+  t.after(() => {
+    prlimit(`--fsize=${usual}:`);
+    directory.close();
+    rmSync(path, { recursive: true });
+  });
+  prlimit(`--fsize=${2 ** 22}:`);
+  await assert.rejects(database.write([[KEY, Buffer.alloc(2 ** 23)]]), /check its free space/);
+  await database.close();
 });

@@ -84,6 +84,12 @@ describe('jsonSerde', () => {
       }
   });
 
+  it('refuses a whole value that JSON cannot hold, and writes the null of a toJSON method', () => {
+    assert.throws(() => written(() => 1), { code: 'SERIALIZATION', message: /cannot serialize function/ });
+    assert.throws(() => written(new Set()), /cannot hold a Set: use/);
+    assert.equal(written([{ toJSON: () => null }]), '[null]');
+  });
+
   it('refuses a cycle, and accepts a deep value', () => {
     const cycle: unknown[] = [1n];
     cycle.push(cycle, cycle);

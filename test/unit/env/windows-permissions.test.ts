@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import type { spawnSync } from 'node:child_process';
 import { it } from 'node:test';
+import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { restrictToOwner } from '../../../src/env/node/windows-permissions.ts';
+import { recordingEnv } from '../../support/kafka/log-bed.ts';
 
 it('replaces the inherited permissions of a Windows directory, whose path stays one argument', () => {
   const calls: string[][] = [];
@@ -21,4 +23,19 @@ it('reports why a Windows directory cannot be restricted', () => {
     'icacls exited with 5: Access is denied.',
   );
   assert.equal(reasonOf({ status: null, error: new Error('ENOENT') }), 'ENOENT');
+});
+
+it('warns once of a Windows directory that cannot be restricted, and not of the directories in it', {
+  skip: process.platform === 'win32' && 'needs a system without icacls',
+}, (t) => {
+  const { log, logged } = recordingEnv();
+  const disk = new NodeDisk(log);
+  const { platform } = process;
+  t.after(() => Object.defineProperty(process, 'platform', { value: platform }));
+  Object.defineProperty(process, 'platform', { value: 'win32' });
+  for (const path of ['/security', '/security/users', '/security-2']) disk.setPermissions(path, 0o700);
+  assert.deepEqual(
+    logged.warn.map((line) => line.match(/able to read (.*): use/)?.[1]),
+    ['/security', '/security-2'],
+  );
 });
