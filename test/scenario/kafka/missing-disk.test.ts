@@ -95,7 +95,7 @@ describe('a broker with a new log directory', () => {
         const { disk } = host.restart();
         const fail = () => host.disk.faults.failedDevices.add('/kafka');
         if (when === 'before') fail();
-        t.mock.method(disk, 'listAsync', async (path: string) => {
+        t.mock.method(disk as Required<typeof disk>, 'listAsync', async (path: string) => {
           fail();
           return disk.list(path);
         });
