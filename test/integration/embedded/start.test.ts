@@ -39,6 +39,18 @@ describe('the embedded start', { timeout: 60_000 }, () => {
     await Promise.all(clients.map((client) => client.close()));
   });
 
+  it('starts in memory again on an external ZooKeeper, which has the topics of the first run', async () => {
+    const options = { ...quiet, zookeeper: { connect: `${servers.zookeeperConnect}/again` } };
+    {
+      await using first = await start(options);
+      await using admin = createAdmin({ bootstrapServers: first.bootstrapServers });
+      await admin.createTopics([{ name: 'orders' }]);
+    }
+    await using second = await start(options);
+    await using admin = createAdmin({ bootstrapServers: second.bootstrapServers });
+    assert.ok((await admin.listTopics()).has('orders'));
+  });
+
   it('takes keys of zoo.cfg', async () => {
     assert.match(await ask(servers.zookeeperConnect, 'conf'), /^tickTime=500$/m);
     assert.match(await ask(servers.zookeeperConnect, 'dirs'), /datadir_size/);

@@ -47,6 +47,20 @@ it('consume --offset starts at the end of a partition that is shorter', () =>
     assert.equal(following.stdout.join(''), 'cy');
   }));
 
+it('consume --until prints nothing for a time before all records, and everything for one after them', () =>
+  withOrders(async (cluster) => {
+    await cluster.sim.advance(1000);
+    const nowMs = cluster.sim.host('operator').env.clock.nowMs();
+    for (const [timeMs, expected] of [
+      [nowMs - 3_600_000, ''],
+      [nowMs, 'a\nb\nc'],
+    ] as const) {
+      const context = contextOf(cluster, { until: `@${timeMs}`, exit: true, partition: [0] }, 'orders');
+      await consume(context);
+      assert.equal(context.stdout.join(''), expected);
+    }
+  }));
+
 it('consume --group does not apply --offset if another member has committed since the start', () =>
   withOrders(async (cluster) => {
     await cluster.admin().alterConsumerGroupOffsets('g', [{ ...FIRST, offset: 2 }]);

@@ -93,3 +93,15 @@ describe('the offsets of a deleted topic are not served for its replacement', ()
       assert.equal(await committed(cluster, 1, 'new'), 3);
     }));
 });
+
+it('the offsets of a topic without an id are still served after an upgrade has given it one', () =>
+  new ClusterSimulation(1, { 'offsets.topic.num.partitions': '1' }).run(0, async (cluster) => {
+    await cluster.startBroker(1, { 'inter.broker.protocol.version': '2.7' });
+    await cluster.createTopic(OFFSETS, [[1]], { 'cleanup.policy': 'compact' });
+    await cluster.createTopic('t', [[1]]);
+    await commit(cluster, 1, 'old', 7);
+    await cluster.stop(1);
+    await cluster.startBroker(1);
+    await cluster.sim.advance(1000);
+    assert.equal(await committed(cluster, 1, 'old'), 7);
+  }));

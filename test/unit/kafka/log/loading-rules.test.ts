@@ -4,9 +4,11 @@ import { offsetFileName } from '../../../../src/kafka/log/common/file-names.ts';
 import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import { LoadProgress } from '../../../../src/kafka/log/load-progress.ts';
 import { checkMetaProperties } from '../../../../src/kafka/log/meta-properties.ts';
+import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import {
   BATCH_BYTES,
   corrupted,
+  firstBatch,
   putFile,
   recordingEnv,
   replicatedBatch,
@@ -420,6 +422,37 @@ describe('a log', () => {
       ],
     ],
   );
+});
+
+it('gaps and repeated or descending offsets in an old message format are not damage', async () => {
+  const messages = [0, 3, 3, 2, 6].map((offset) =>
+    buildLegacySet([{ offset, timestamp: 1, key: null, value: null }], { magic: 1, compression: 'none' }),
+  );
+  const { manager } = await load({
+    segments: { 0: Buffer.concat(messages) },
+    checkpoints: { 'recovery-point': 7 },
+    isClean: false,
+  });
+  const log = manager.get(A) ?? assert.fail('the log was not loaded');
+  const { chunks } = await log.readAsync({
+    startOffset: 4,
+    maxBytes: 1000,
+    isolation: 'log-end',
+    minOneMessage: true,
+  });
+  assert.deepEqual(
+    [firstBatch(Buffer.concat(chunks)).lastOffset, log.logEndOffset, log.damage],
+    [6, 7, undefined],
+  );
+});
+
+it('an unreadable future log does not keep the checkpoint entry of its partition', async () => {
+  const env = recordingEnv();
+  const checkpoint = '/data/recovery-point-offset-checkpoint';
+  putFile(env.disk, '/data/t-0.1-future/partition.metadata');
+  putFile(env.disk, checkpoint, '0\n1\nt 0 5\n');
+  await (await loadedManager(env)).shutdown();
+  assert.equal(env.disk.readFile(checkpoint).toString(), '0\n0\n');
 });
 
 describe('meta.properties', () => {

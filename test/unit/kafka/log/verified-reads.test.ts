@@ -295,6 +295,16 @@ describe('a transaction index', () => {
     assert.deepEqual(env.disk.readFile(pathOf('.txnindex')), entries);
   });
 
+  it('has the other transactions once after recovery has passed a damaged first batch', async () => {
+    for (const damaged of [2, 4]) {
+      const { env, pathOf, flip, load } = await storedLog(transactions);
+      const batch = batchesOf(env.disk.readFile(pathOf('.log')))[damaged] ?? assert.fail();
+      flip(pathOf('.log'), batch.end - 1);
+      const { log } = await load('a crash');
+      assert.deepEqual([log.logEndOffset, await abortedIn(log)], [6, ABORTED.slice(0, 1)]);
+    }
+  });
+
   it('that cannot be parsed is rebuilt in recovery after a crash', async () => {
     const { pathOf, flip, load } = await storedLog(transactions);
     flip(pathOf('.txnindex'), 1);
