@@ -128,3 +128,23 @@ export async function tourConnectors(
     async () => `${(await worker.call('GET', '/connectors')).body}` === 'access log',
   );
 }
+
+/** The topic of a running worker is emptied or deleted only if the user forces it. The worker is unusable afterwards. */
+export async function forceTopicChanges({ page, open }: Visit): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  const force = async (name: string): Promise<void> => {
+    const submit = dialog.locator('[type=submit]');
+    await page.getByRole('button', { name, exact: true }).click();
+    await submit.click();
+    await dialog.getByText('stop it first, or force the change').waitFor();
+    await dialog.getByLabel('Even if its service is running').check();
+    await submit.click();
+  };
+  await open('topic?name=connect-status');
+  await force('Empty');
+  // The request has reached the broker, which deletes no records of a compacted topic.
+  await dialog.getByRole('alert').getByText('COMPACTED', { exact: true }).waitFor();
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+  await force('Delete');
+  await page.getByLabel('Search topics').waitFor();
+}

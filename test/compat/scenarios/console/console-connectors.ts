@@ -2,7 +2,7 @@ import { startApacheConnect, startOurConnect } from '../../../../tools/peers/con
 import { startOurs } from '../../../../tools/peers/targets.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
 import { visitConsole } from '../../console/browser.ts';
-import { tourConnectors } from '../../console/connectors-tour.ts';
+import { forceTopicChanges, tourConnectors } from '../../console/connectors-tour.ts';
 import type { Scenario } from '../../scenario.ts';
 
 export const consoleConnectorsScenarios: readonly Scenario[] = (
@@ -26,7 +26,10 @@ export const consoleConnectorsScenarios: readonly Scenario[] = (
       await visitConsole(
         { toolbox, workspace },
         { args, pictures: `connect-${whose.replace("'s", '')}` },
-        (visit) => tourConnectors(visit, worker, workspace, { hasWarnings: whose === 'our' }),
+        async (visit) => {
+          await tourConnectors(visit, worker, workspace, { hasWarnings: whose === 'our' });
+          await forceTopicChanges(visit);
+        },
       ).finally(() => worker.stop('SIGKILL'));
     } finally {
       await cluster.stop('SIGKILL');
