@@ -175,6 +175,13 @@ test('of two simultaneous saves of one setting, the second is a conflict', async
   ]);
 });
 
+test('the global compatibility level is compared with the one that the user saw', async () => {
+  const set = (seen: string) => call('setCompatibility', { level: 'FULL', seen: versionOf(seen) });
+  await assert.rejects(set('NONE'), { code: 'STALE', message: /the level is now BACKWARD$/ });
+  await set('BACKWARD');
+  await assert.rejects(set('BACKWARD'), { code: 'STALE', message: /the level is now FULL$/ });
+});
+
 test('an editor does not create a connector again that somebody else has deleted', async () => {
   const { other, look, input } = connectorForm('gone');
   await other(1);

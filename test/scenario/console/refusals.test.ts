@@ -1,0 +1,160 @@
+/** The changes that a console refuses, and similar ones that it must allow. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { it } from 'node:test';
+import { versionOf } from '../../../src/console/api/seen.ts';
+import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { stageOn } from './stage.ts';
+
+type Stage = ReturnType<typeof stageOn>;
+
+/** One broker with the topics `orders` and `dead`. */
+async function withConsole(use: (stage: Stage) => Promise<void>) {
+  const cluster = new ClusterSimulation(1, {
+    'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+    'offsets.topic.num.partitions': '1',
+    'offsets.topic.replication.factor': '1',
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.replication.factor': '1',
+    'transaction.state.log.min.isr': '1',
+  });
+  await cluster.run(1, async () => {
+    const stage = stageOn(cluster);
+    await stage.admin.createTopics([{ name: 'orders' }, { name: 'dead' }]);
+    await use(stage);
+    await Promise.all([stage.close(), stage.admin.close(), stage.producer.close()]);
+  });
+}
+
+const deadLetter = (origin: string) => ({
+  topic: 'dead',
+  value: 'v',
+  headers: { 'dead-letter-from': `${origin}-0@0` },
+});
+const firstDeadLetter = { topic: 'dead', partition: 0, offset: 0 };
+const recordsIn = async ({ call }: Stage, name: string) => (await call('topic', { name })).records;
+
+it('the form for a new user replaces no password, and the form of a deleted user creates none', () =>
+  withConsole(async ({ call }) => {
+    const credential = { user: 'ann', mechanism: 'SCRAM-SHA-256' } as const;
+    const save = (seen: string) => call('setPassword', { ...credential, password: 'made-up', seen });
+    await assert.rejects(save(versionOf(4096)), { code: 'STALE', message: /ann no longer has a password/ });
+    await save('');
+    await assert.rejects(save(''), { code: 'STALE', message: /ann already has a password/ });
+  }));
+
+it("a quota is compared only with its own entity's, and a reset setting with its default", () =>
+  withConsole(async ({ call }) => {
+    const set = (entity: object, seen: string) =>
+      call('setQuota', { entity, key: 'producer_byte_rate', value: 1024, seen });
+    await set({ user: 'ann', 'client-id': null }, '');
+    await assert.rejects(set({ user: 'ann' }, versionOf(1024)), { code: 'STALE', message: /was removed/ });
+    await set({ user: 'ann' }, '');
+    await assert.rejects(set({ user: 'ann' }, ''), { code: 'STALE', message: /is now 1024/ });
+    const setting = { type: 'TOPIC', name: 'orders', key: 'retention.ms', value: '1' } as const;
+    await assert.rejects(call('setConfig', { ...setting, seen: versionOf(['5']) }), {
+      code: 'STALE',
+      message: /retention\.ms to its default/,
+    });
+  }));
+
+it("an ACL for another type of principal is accepted from a user who may not read the broker's settings", () =>
+  withConsole(async ({ cluster, admin, call }) => {
+    const acl = { host: '*', patternType: 'LITERAL', permissionType: 'ALLOW' } as const;
+    const create = () =>
+      call('createAcl', {
+        ...acl,
+        principal: 'Group:staff',
+        resourceType: 'TOPIC',
+        resourceName: 'orders',
+        operation: 'READ',
+      });
+    await assert.rejects(create(), { code: 'BAD_INPUT', message: /User:alice/ });
+    await admin.createAcls(
+      (['ALTER', 'CLUSTER_ACTION'] as const).map((operation) => ({
+        ...acl,
+        principal: 'User:*',
+        resourceType: 'CLUSTER',
+        resourceName: 'kafka-cluster',
+        operation,
+      })),
+    );
+    await cluster.sim.advance(1000);
+    await create();
+    await cluster.sim.advance(1000);
+    assert.equal((await call('acls', { search: 'Group:staff' })).total, 1);
+  }));
+
+it('a second redrive of a topic is refused while the first one runs', () =>
+  withConsole(async (stage) => {
+    const { cluster, producer, call } = stage;
+    await producer.send(deadLetter('orders'));
+    const redrive = () => call('records.redrive', { topic: 'dead', until: [[0, 1]] });
+    const results = await Promise.allSettled([redrive(), redrive()]);
+    assert.deepEqual(results.map((one) => (one.status === 'rejected' ? one.reason.code : 'started')).sort(), [
+      'BUSY',
+      'started',
+    ]);
+    while ((await call('records.redriveJob', { topic: 'dead' }))?.state === 'running')
+      await cluster.sim.advance(100);
+    assert.deepEqual(await call('records.redriveJob', { topic: 'dead' }), {
+      state: 'done',
+      records: 1,
+      progress: 1,
+      failure: null,
+    });
+  }));
+
+it('a correction is not sent if its dead letter cannot be read, because a redrive would send that too', () =>
+  withConsole(async (stage) => {
+    const { cluster, admin, producer, call } = stage;
+    await producer.send(deadLetter('orders'));
+    await admin.createAcls([
+      {
+        principal: 'User:*',
+        host: '*',
+        resourceType: 'TOPIC',
+        resourceName: 'dead',
+        patternType: 'LITERAL',
+        operation: 'DESCRIBE',
+        permissionType: 'ALLOW',
+      },
+    ]);
+    await cluster.sim.advance(1000);
+    const correction = { topic: 'orders', key: null, value: null, from: firstDeadLetter };
+    await assert.rejects(call('records.produce', correction), { code: 'TOPIC_AUTHORIZATION_FAILED' });
+    assert.equal(await recordsIn(stage, 'orders'), 0);
+  }));
+
+it('a dead letter that is copied to a topic other than its origin is still redriven', () =>
+  withConsole(async (stage) => {
+    const { admin, producer, call } = stage;
+    await admin.createTopics([{ name: 'archive' }]);
+    await producer.send(deadLetter('orders'));
+    for (const topic of ['archive', 'dead']) await call('records.resend', { from: firstDeadLetter, topic });
+    let routes: unknown;
+    for await (const preview of call('records.previewRedrive', { topic: 'dead' })) routes = preview.routes;
+    assert.deepEqual(routes, [{ to: 'orders', reason: '', count: 2 }]);
+  }));
+
+it('an origin that is no valid topic name is not proposed as a target', () =>
+  withConsole(async ({ producer, call }) => {
+    await producer.sendMany(['orders', 'our orders'].map(deadLetter));
+    const originAt = async (offset: number) =>
+      (await call('records.one', { ...firstDeadLetter, offset })).origin;
+    assert.deepEqual([await originAt(0), await originAt(1)], [{ topic: 'orders', partition: 0 }, undefined]);
+  }));
+
+it('an import blames a record that is too large, and writes the others', () =>
+  withConsole(async ({ call }) => {
+    const records = [1, 2 ** 21].map((outputLength) => {
+      const incompressible = createHash('shake256', { outputLength }).digest('base64');
+      return { key: null, value: { form: 'base64', text: incompressible } as const };
+    });
+    const { written, unwritten } = await call('records.import', { topic: 'orders', records });
+    assert.deepEqual(
+      [written, unwritten.map(({ index, isBlameless }) => [index, isBlameless])],
+      [1, [[1, false]]],
+    );
+  }));
