@@ -97,6 +97,8 @@ test('a read-only console neither reveals nor exports the secrets in znodes', as
   const path = '/config/users/bob';
   const exported = (withSecrets: boolean) =>
     reader.download('exportZnodes', { path, format: 'json', withSecrets });
+  const { data, withheld } = await reader.call('znode', { path });
+  assert.deepEqual([data, withheld], [null, 'secret']);
   await assert.rejects(reader.call('revealZnode', { path }), { code: 'READ_ONLY' });
   await assert.rejects(exported(true), { code: 'READ_ONLY' });
   const [node] = JSON.parse(await (await exported(false)).text());

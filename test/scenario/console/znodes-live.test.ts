@@ -182,3 +182,21 @@ story('a large node is listed again only after a rest, and says so until then', 
   await pause(on.env.timers, 5000);
   assert.deepEqual(await look(), [2001, false]);
 });
+
+story("a contender's identifier shows neither a password nor Kafka's secrets", async (on) => {
+  const identifiers = [];
+  await on.writer.create('/config');
+  await on.writer.create('/config/users');
+  for (const path of ['/a', '/config/users']) {
+    await on.writer.create(`${path}/_c_1f-lock-0000000001`, 'host=a;password=made-up');
+    const { contenders } = await on.handlers.znodeContest({ path }, on.signal);
+    identifiers.push(...contenders.map(({ identifier }) => identifier));
+  }
+  assert.deepEqual(identifiers, ['host=a;password=[hidden]', '']);
+});
+
+story('a password is hidden in data that is not UTF-8, and the other bytes are kept', async (on) => {
+  await on.writer.setData('/a', Buffer.from('city=Zürich\npassword=made-up', 'latin1'));
+  const { data, withheld } = await on.handlers.znode({ path: '/a' }, on.signal);
+  assert.deepEqual([atob(data ?? ''), withheld], ['city=Zürich\npassword=[hidden]', 'passwords']);
+});
