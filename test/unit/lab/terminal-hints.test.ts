@@ -32,3 +32,12 @@ test('a producer gets a hint about sticky partitioning unless it sets keys or th
   for (const args of ['--batch-size 1', '--property parse.key=true', '--producer-property batch.size=1'])
     assert.equal(adviceFor(['x', ...args.split(' ')], true), undefined, args);
 });
+
+test("only ZooKeeper's shells get the hint about a chroot in their address", () => {
+  const hintFor = (command: string) => adviceFor([command, 'localhost:2181/kafka'], false)?.code;
+  assert.deepEqual(['zkCli.sh', 'zookeeper-shell.sh', 'kafka-topics.sh'].map(hintFor), [
+    'chrootInPath',
+    'chrootInPath',
+    undefined,
+  ]);
+});
