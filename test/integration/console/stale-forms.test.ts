@@ -64,7 +64,7 @@ const connectorForm = (name: string, input: object = {}): Form => ({
 const setting = { type: 'TOPIC', name: 'orders' } as const;
 const quota = { entity: { user: 'ann', 'client-id': null }, key: 'producer_byte_rate' };
 const { id: brokerId } = (await admin.describeCluster()).brokers[0] ?? assert.fail();
-const { name: logger } = (await call('brokerLoggers', { id: brokerId }))[0] ?? assert.fail();
+const { name: logger } = (await call('brokerLoggers', { id: brokerId })).at(-1) ?? assert.fail();
 const register = (subject: string, schema: string) =>
   call('registerSchema', { subject, type: 'AVRO', schema });
 
@@ -81,7 +81,7 @@ const FORMS: Record<string, Form> = {
   setLogLevel: {
     other: (round) =>
       call('setLogLevel', { id: brokerId, name: logger, level: round === 1 ? 'FATAL' : 'WARN' }),
-    look: async () => versionOf((await call('brokerLoggers', { id: brokerId }))[0]?.level),
+    look: async () => versionOf((await call('brokerLoggers', { id: brokerId })).at(-1)?.level),
     input: { id: brokerId, name: logger, level: 'ERROR' },
   },
   setPassword: userForm('bob', { password: 'made-up-too' }),

@@ -39,6 +39,7 @@ it('the form for a new user replaces no password, and the form of a deleted user
   withConsole(async ({ call }) => {
     const credential = { user: 'ann', mechanism: 'SCRAM-SHA-256' } as const;
     const save = (seen: string) => call('setPassword', { ...credential, password: 'made-up', seen });
+    await call('setPassword', { ...credential, mechanism: 'SCRAM-SHA-512', password: 'made-up' });
     await assert.rejects(save(versionOf(4096)), { code: 'STALE', message: /ann no longer has a password/ });
     await save('');
     await assert.rejects(save(''), { code: 'STALE', message: /ann already has a password/ });
@@ -91,6 +92,7 @@ it('a second redrive of a topic is refused while the first one runs', () =>
     const { cluster, producer, call } = stage;
     await producer.send(deadLetter('orders'));
     const redrive = () => call('records.redrive', { topic: 'dead', until: [[0, 1]] });
+    assert.equal(await call('records.redriveJob', { topic: 'dead' }), null);
     const results = await Promise.allSettled([redrive(), redrive()]);
     assert.deepEqual(results.map((one) => (one.status === 'rejected' ? one.reason.code : 'started')).sort(), [
       'BUSY',

@@ -3,13 +3,14 @@ import { describe, it } from 'node:test';
 import {
   fitted,
   lagOf,
+  leaderOf,
   referToPartitions,
   voteText,
   waitsOfProducer,
   withOnly,
   znodeTree,
 } from '../../../src/console/api/lab-display.ts';
-import type { LabGroup, LabPicture, LabWait } from '../../../src/console/api/lab-picture.ts';
+import type { LabGroup, LabKeeper, LabPicture, LabWait } from '../../../src/console/api/lab-picture.ts';
 
 const group: LabGroup = {
   id: 'g',
@@ -111,4 +112,13 @@ describe('the waits of a producer or a group', () => {
     const waits: LabWait[] = [{ cause: 'coordinator' }, { cause: 'noLeader', isr: [1] }, controller];
     assert.deepEqual(referToPartitions(waits, partitions), { remaining: waits, partitionNames: [] });
   });
+});
+
+it('of two servers that believe that they lead, the one with more votes is the leader', () => {
+  const keeper = (id: number, state: string, votedFor: number) =>
+    ({ id, isReplaced: false, peer: { state, vote: { id: votedFor } } }) as LabKeeper;
+  assert.equal(
+    leaderOf([keeper(1, 'FOLLOWING', 3), keeper(2, 'LEADING', 2), keeper(3, 'LEADING', 3)])?.id,
+    3,
+  );
 });
