@@ -64,7 +64,7 @@ const connectorForm = (name: string, input: object = {}): Form => ({
 const setting = { type: 'TOPIC', name: 'orders' } as const;
 const quota = { entity: { user: 'ann', 'client-id': null }, key: 'producer_byte_rate' };
 const { id: brokerId } = (await admin.describeCluster()).brokers[0] ?? assert.fail();
-const { name: logger } = (await call('brokerLoggers', { id: brokerId }))[0] ?? assert.fail();
+const { name: logger } = (await call('brokerLoggers', { id: brokerId })).at(-1) ?? assert.fail();
 const register = (subject: string, schema: string) =>
   call('registerSchema', { subject, type: 'AVRO', schema });
 
@@ -81,7 +81,7 @@ const FORMS: Record<string, Form> = {
   setLogLevel: {
     other: (round) =>
       call('setLogLevel', { id: brokerId, name: logger, level: round === 1 ? 'FATAL' : 'WARN' }),
-    look: async () => versionOf((await call('brokerLoggers', { id: brokerId }))[0]?.level),
+    look: async () => versionOf((await call('brokerLoggers', { id: brokerId })).at(-1)?.level),
     input: { id: brokerId, name: logger, level: 'ERROR' },
   },
   setPassword: userForm('bob', { password: 'made-up-too' }),
@@ -173,6 +173,13 @@ test('of two simultaneous saves of one setting, the second is a conflict', async
     'STALE',
     'saved',
   ]);
+});
+
+test('the global compatibility level is compared with the one that the user saw', async () => {
+  const set = (seen: string) => call('setCompatibility', { level: 'FULL', seen: versionOf(seen) });
+  await assert.rejects(set('NONE'), { code: 'STALE', message: /the level is now BACKWARD$/ });
+  await set('BACKWARD');
+  await assert.rejects(set('BACKWARD'), { code: 'STALE', message: /the level is now FULL$/ });
 });
 
 test('an editor does not create a connector again that somebody else has deleted', async () => {
