@@ -4,9 +4,14 @@ import { setFlagsFromString } from 'node:v8';
 import { PGlite } from '@electric-sql/pglite';
 import { dataDir } from '@electric-sql/pglite-prepopulatedfs';
 
-/** AuthenticationOk and ReadyForQuery. */
-const WELCOME = Buffer.from('R\0\0\0\x08\0\0\0\0Z\0\0\0\x05I');
 const ROLLBACK = Buffer.from('Q\0\0\0\x0dROLLBACK\0');
+
+/** AuthenticationOk, BackendKeyData and ReadyForQuery. */
+function welcomeOf(pid: number): Buffer {
+  const key = Buffer.from('K\0\0\0\x0c\0\0\0\0\0\0\0\0');
+  key.writeInt32BE(pid, 5);
+  return Buffer.concat([Buffer.from('R\0\0\0\x08\0\0\0\0'), key, Buffer.from('Z\0\0\0\x05I')]);
+}
 
 /**
  * PostgreSQL in WebAssembly on a loopback port, without TLS or authentication. It has one session, which the connections share
@@ -17,19 +22,26 @@ export class PgliteServer {
   /** Sees each request, and can close its connection before it runs, or after it has run and before the response. */
   breaks: ((request: string) => 'before' | 'after' | undefined) | undefined;
   private readonly database: PGlite;
+  private readonly welcome: Buffer;
   private readonly server = createServer({ noDelay: true }, (socket) => this.accept(socket));
   private waiting: { socket: Socket; request: Buffer }[] = [];
   private owner: Socket | undefined;
 
-  private constructor(database: PGlite) {
+  private constructor(database: PGlite, pid: number) {
     this.database = database;
+    this.welcome = welcomeOf(pid);
   }
 
   static async start(): Promise<PgliteServer> {
     // The optimizing compiler costs more CPU time than it saves in a test.
     setFlagsFromString('--no-wasm-tier-up --no-wasm-dynamic-tiering');
     // A prepared data directory saves the seconds that initdb takes.
-    const started = new PgliteServer(await PGlite.create({ loadDataDir: await dataDir() }));
+    const database = await PGlite.create({
+      loadDataDir: await dataDir(),
+      startParams: [...PGlite.defaultStartParams, '-c', 'wal_level=logical'],
+    });
+    const { rows } = await database.query<{ pid: number }>('SELECT pg_backend_pid() AS pid');
+    const started = new PgliteServer(database, Number(rows[0]?.pid));
     await once(started.server.listen(0, '127.0.0.1'), 'listening');
     return started;
   }
@@ -55,7 +67,7 @@ export class PgliteServer {
       this.serve();
     });
     socket.once('data', () => {
-      socket.write(WELCOME);
+      socket.write(this.welcome);
       let bytes = Buffer.alloc(0);
       let end = 0;
       socket.on('data', (chunk: Buffer) => {

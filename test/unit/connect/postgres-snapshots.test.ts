@@ -161,6 +161,43 @@ it('an insert that was streamed under the former name of a table does not replac
   );
 });
 
+it('a snapshot has the row of a deferrable key, although its insert was streamed', () => {
+  const merge = new ChunkMerge();
+  merge.before({ ...streamed('insert', '1'), table: { ...TABLE, isKeyDeferrable: true } }, true);
+  const rows = [{ values: { id: '1', version: '0', large: '' }, xmin: 0 }];
+  merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility: new Visibility('9:9:'), rows });
+  assert.equal(merge.release()[0]?.streamed, undefined);
+});
+
+const KEYLESS = { ...TABLE, key: [] };
+const ROW = { id: '1', version: '1', large: '' };
+
+it('without a key, an update that sends the whole row replaces one row of the snapshot', () => {
+  const marks = (...changes: Partial<StreamedChange>[]) => {
+    const merge = new ChunkMerge();
+    const update = { ...streamed('update', '1'), table: KEYLESS, old: { ...ROW, version: '0' }, row: ROW };
+    for (const change of changes) merge.before({ ...update, ...change }, true);
+    const rows = [5, 5].map((xmin) => ({ values: ROW, xmin }));
+    merge.hold({ oid: 1, table: KEYLESS, isKeyUnique: false, visibility: new Visibility('9:9:'), rows });
+    return merge.release().map((row) => row.streamed);
+  };
+  assert.deepEqual(marks({}), ['current', undefined]);
+  assert.deepEqual(marks({}, { old: ROW }), ['current', undefined], 'the same row is updated again');
+  assert.deepEqual(marks({ row: { ...ROW, large: undefined } }), [undefined, undefined]);
+  assert.deepEqual(marks({ table: { ...KEYLESS, identity: ['id'] } }), [undefined, undefined]);
+});
+
+it('without a key, an update that overtakes a chunk does not repeat the rows that were streamed', () => {
+  const merge = new ChunkMerge();
+  const rows = [3, 7].map((xmin) => ({ values: { ...ROW, id: `${xmin}` }, xmin }));
+  merge.hold({ oid: 1, table: KEYLESS, isKeyUnique: false, visibility: new Visibility('9:9:'), rows }, 5);
+  const update = { ...streamed('update', '1'), table: KEYLESS, txId: 9, old: ROW };
+  assert.deepEqual(
+    merge.before(update, true).map((row) => row.streamed),
+    [undefined, 'current'],
+  );
+});
+
 it('a chunk is refused until it sees all streamed transactions', () => {
   const merge = new ChunkMerge();
   merge.noteTransaction(7);

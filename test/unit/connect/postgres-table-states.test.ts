@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+import { ColumnRules } from '../../../src/connect/connectors/postgres-source/settings/column-rules.ts';
 import {
   CAPTURE_KEYS,
   settingProblems,
 } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
+import { HiddenColumns } from '../../../src/connect/connectors/postgres-source/settings/hidden-columns.ts';
 import {
   decodeState,
   encodeState,
 } from '../../../src/connect/connectors/postgres-source/snapshot/table-state.ts';
 import { TableStates } from '../../../src/connect/connectors/postgres-source/snapshot/table-states.ts';
+import { TableEvents } from '../../../src/connect/connectors/postgres-source/tables/table-events.ts';
 import type { TracedTable } from '../../../src/connect/connectors/postgres-source/tables/table-origins.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { OffsetMap } from '../../../src/connect/core/record.ts';
@@ -33,11 +37,11 @@ const ITEMS = {
 };
 
 /** Each `run` is a task that finds the table, or none, and finishes its snapshots. It returns their kinds. */
-function connector(settings = {}, isOutbox = false) {
+function connector(settings = {}, derived = {}) {
   const offsets = new Map<unknown, OffsetMap>();
   const warnings: string[] = [];
   const open = (table: Partial<TracedTable> | undefined, more = {}) => {
-    const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings, ...more }), isOutbox };
+    const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings, ...more }), ...derived };
     const log = { info() {}, warn: (text: string) => warnings.push(text) } as unknown as Log;
     const { progress } = reportsOf(config);
     const states = new TableStates(config, {
@@ -67,7 +71,7 @@ function connector(settings = {}, isOutbox = false) {
     save(states);
     return kinds.join(' ');
   };
-  return { open, save, run, warnings };
+  return { open, save, run, warnings, offsets };
 }
 
 it('a snapshot is marked as repeated only if the topic has its rows', () => {
@@ -90,7 +94,7 @@ it('snapshot.repeat=false, no_data and the outbox router repeat rows only on req
   for (const { run } of [
     connector({ 'snapshot.repeat': 'false' }),
     connector({ 'snapshot.mode': 'no_data' }),
-    connector({}, true),
+    connector({}, { isOutbox: true }),
   ]) {
     run({});
     assert.equal(run({ membership: 'b' }), 'gap');
@@ -179,4 +183,64 @@ it('a snapshot after skipped changes warns that rewritten rows may arrive twice'
   save(states);
   run({});
   assert.match(`${warnings}`, /rewritten.*may arrive twice/);
+});
+
+it('a replaced table stops the task, unless the user keeps deleted rows or skips errors', () => {
+  const replace = (settings: object) => {
+    const { run } = connector(settings, { isUnset: (key: string) => !(key in settings) });
+    run({});
+    return run({ oid: 2 });
+  };
+  assert.throws(() => replace({ 'skipped.operations': 'u' }), /public.items was replaced by another/);
+  for (const settings of [
+    { 'replica.mode': 'false' },
+    { 'skipped.operations': 'd' },
+    { 'skipped.operations': 't' },
+    { 'errors.tolerance': 'all' },
+  ])
+    assert.equal(replace(settings), 'all gap');
+});
+
+for (const [hiding, isHidden] of [
+  ['column.exclude.list', true],
+  ['column.mask.with.3.chars', true],
+  ['unrelated', false],
+] as const)
+  it(`offsets ${isHidden ? `have no key that ${hiding} hides` : 'have a key that events show'}`, () => {
+    const settings = { [hiding]: `${NAME}.email`, 'message.key.columns': `${NAME}:id` };
+    const hiddenColumns = new HiddenColumns(isHidden ? [/email$/] : [], 'db');
+    const derived = { hiddenColumns, columnRules: new ColumnRules(settings, { warn: assert.fail }) };
+    const type = { name: 'text', modifier: -1 };
+    const columns = ['email', 'id'].map((name, at) => ({
+      name,
+      number: at + 1,
+      type,
+      isOptional: false,
+      default: null,
+    }));
+    const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings }), ...derived };
+    new TableEvents({ ...ITEMS, key: ['email'], columns }, config);
+    const { open, save, run, offsets } = connector(settings, derived);
+    const states = open({});
+    save(states);
+    assert.equal(offsets.get(NAME)?.['after'], undefined);
+    const position = { order: '[]', after: ['secret'] };
+    states.updateScan(NAME, { position, movedKeys: [['secret']], insertedKeys: 'secret\n' });
+    states.update(NAME, { unconfirmedKeys: new Set(['secret']) });
+    save(states);
+    assert.equal(JSON.stringify([...offsets]).match(/secret/g)?.length ?? 0, isHidden ? 0 : 4);
+    assert.equal('counts' in (offsets.get(NAME) ?? {}), isHidden);
+    assert.equal(offsets.get('*')?.['hidden'], isHidden ? `[[1,1,"${NAME}.email"]]` : undefined);
+    assert.equal(run({}), 'all');
+  });
+
+it("a user's offset for a table or for the list of tables must be readable", () => {
+  const alter = (table: string, offset: OffsetMap) => () =>
+    postgresSource.alterOffsets?.(parseConfig(CAPTURE_KEYS, REQUIRED), [
+      { partition: { server: 'shop', table }, offset },
+    ]);
+  assert.doesNotThrow(alter('*', { tables: '["public.items"]' }));
+  for (const key of ['tables', 'hidden', 'unowned'])
+    assert.throws(alter('*', { [key]: 'x' }), new RegExp(`a JSON array in "${key}"`));
+  assert.throws(alter(NAME, { status: 'pending', moved_keys: 'x' }), /a JSON array in "moved_keys"/);
 });

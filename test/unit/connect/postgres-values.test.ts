@@ -5,6 +5,7 @@ import { ColumnRules } from '../../../src/connect/connectors/postgres-source/set
 import {
   CAPTURE_KEYS,
   settingProblems,
+  wholeName,
 } from '../../../src/connect/connectors/postgres-source/settings/config.ts';
 import { HiddenColumns } from '../../../src/connect/connectors/postgres-source/settings/hidden-columns.ts';
 import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/stream/changes.ts';
@@ -193,6 +194,75 @@ it('a hidden column is recognized under another name, but its neighbors are not'
   assert.deepEqual(check('t', { id: 1, note: 3, later: undefined }), [[7, 2, 's.t.ssn']]);
 });
 
+it('a column without a number is a hidden one only if it can have its place', () => {
+  const check = (columns: Record<string, number | undefined>, numbers: number[]) => () => {
+    const hidden = new HiddenColumns([/^s\.t\.ssn$/], 'db');
+    hidden.restore([[7, 3, 's.t.ssn']]);
+    const numbered = Object.entries(columns).map(([name, number]) => ({ name, number }));
+    hidden.check({ oid: 7, schema: 's', name: 't', columns: numbered, numbers }, () => true);
+  };
+  assert.throws(check({ id: 1, a: undefined, note: 4 }, [1, 3, 4]), /s.t.a may be the same column/);
+  assert.throws(check({ id: 1, a: undefined, b: undefined }, [1, 2]), /s.t.b may be the same column/);
+  assert.doesNotThrow(check({ id: 1, a: undefined }, [1, 2]));
+  assert.doesNotThrow(check({ a: undefined, id: 2 }, [2]));
+});
+
+it('the name in the catalog precedes the stored one, and a column that is not sent needs no pattern', () => {
+  const hidden = new HiddenColumns([/^s\.t\.(?:ssn|tax)$/], 'db');
+  hidden.noteCatalog([[7, 2, 's.t.tax']]);
+  hidden.restore([[7, 2, 's.t.ssn']]);
+  const table = { oid: 7, schema: 's', name: 't', columns: [{ name: 'nin', number: 2 }] };
+  assert.throws(() => hidden.check(table, () => true), /s.t.tax is excluded or masked/);
+  assert.doesNotThrow(() => hidden.check(table, () => false));
+});
+
+it('a pattern that misses a column by its form, its partition or a typo is refused', () => {
+  const table = { schema: 'shop', name: 'users', ancestors: ['shop.people'], columns: [{ name: 'ssn' }] };
+  const problem = (pattern: string, isNew = true) => {
+    const hidden = new HiddenColumns([wholeName(pattern)], 'db');
+    hidden.noteCatalog([[7, 1, 'shop.users.ssn']]);
+    hidden.check(table, () => true);
+    return hidden.misspelling(table, ['ssn'], isNew);
+  };
+  for (const pattern of ['ssn', 'users.ssn', 'db.shop.users.ssn'])
+    assert.throws(() => problem(pattern), /Write it as SCHEMA.TABLE.COLUMN/);
+  assert.throws(() => problem('shop.people.ssn'), /not in its partition/);
+  for (const pattern of ['shop.users.snn', 'public.users.ssn', 'shp\\.user\\.ssn', '.*\\.sns'])
+    assert.match(`${problem(pattern, false)}`, /shop.users.ssn would be published/, pattern);
+  assert.match(`${problem('shop.users.tax_id')}`, /would hide nothing.*write shop.users.\(tax_id\)/);
+  assert.equal(problem('shop.users.tax_id', false), undefined);
+  for (const pattern of ['shop.users.ssn', 'shop.users.(tax_id)', 'shop.orders.ssn', '.*\\.password'])
+    assert.equal(problem(pattern), undefined, pattern);
+});
+
+it('a table keeps its own key, with a warning, if it has no column of message.key.columns', () => {
+  const warnings: string[] = [];
+  const events = new TableEvents(
+    described('t', 'text'),
+    configOf({ 'message.key.columns': 's.t:w' }, warnings),
+  );
+  assert.deepEqual(events.insert({ id: '1', v: 'a' }, ORIGIN).key, { id: 1 });
+  assert.match(`${warnings}`, /names the column w, which the table s.t does not have/);
+});
+
+it('an unchanged large value without a placeholder stops the task, except for a replica', () => {
+  const update = (settings: object) =>
+    new TableEvents(described('t', 'geometry'), configOf(settings)).update(
+      null,
+      { id: '1', v: undefined },
+      ORIGIN,
+    );
+  assert.throws(() => update({}), /has no placeholder/);
+  const [event] = update({ 'replica.mode': 'true' });
+  assert.deepEqual([rowsOf(event).after['v'], event?.headers?.length], [null, 1]);
+});
+
+it('an error that is not caused by the data is never skipped', () => {
+  const { errors, progress } = reportsOf(configOf(), { 'errors.tolerance': 'all' });
+  assert.throws(() => errors.skip({ schema: 's', name: 't' }, new RangeError('bug')), RangeError);
+  assert.equal(progress.report().skipped, 0);
+});
+
 it('a column that is generated from a hidden one must be hidden too', () => {
   const columns = [{ name: 'ssn' }, { name: 'search', computedFrom: ['ssn'] }];
   const check = (pattern: RegExp) =>
@@ -310,4 +380,15 @@ it("replica mode sends PostgreSQL's text for types that Debezium's forms would c
     const mapping = mapType({ name: type, modifier: -1 }, configOf({ 'replica.mode': 'true' }));
     assert.equal(mapping?.parse(text), text);
   }
+});
+
+it('an array of an unknown type has no mapping, and a replica gets arrays as text, except those of money', () => {
+  const arrayOf = (name: string, settings = {}) =>
+    mapType({ name: `_${name}`, modifier: -1, element: { name, modifier: -1 } }, configOf(settings));
+  assert.equal(arrayOf('pg_lsn'), undefined);
+  const replica = { 'replica.mode': 'true' };
+  assert.deepEqual(
+    ['int4', 'money'].map((name) => arrayOf(name, replica)?.schema.type),
+    ['string', 'array'],
+  );
 });

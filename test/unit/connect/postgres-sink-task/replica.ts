@@ -4,6 +4,7 @@ import {
   GENERATION_HEADER,
   SUPERSEDED,
 } from '../../../../src/connect/connectors/postgres/replica-protocol.ts';
+import { UNAVAILABLE } from '../../../../src/connect/connectors/postgres/unchanged-values.ts';
 import type { SinkRecord } from '../../../../src/connect/core/record.ts';
 import {
   type Fields,
@@ -96,6 +97,31 @@ export function replicaTests(): void {
     await bed.put([end()]);
     await bed.has('t', '2 b', '3 a');
   });
+
+  withReplica(
+    'an update without its large value reaches a held row, and waits for a missing one',
+    async (bed) => {
+      await bed.sql('CREATE TABLE t (id int PRIMARY KEY, s text UNIQUE, body text)');
+      const { start, row, end } = generationOf(bed, 10, { types: { id: 'int4', s: 'text', body: 'text' } });
+      await bed.put([start(), end(), ...[1, 2].map((id) => row(id, { s: 'a', body: 'large' }))]);
+      await bed.put([row(2, { s: 'b', body: UNAVAILABLE })]);
+      await bed.check();
+      await bed.has('t', '1 a large', '2 b large');
+      await bed.put([row(3, { s: 'c', body: UNAVAILABLE })]);
+      matchAll(bed.calls, /^postpone t-0@5: .*does not have its row/);
+      await bed.has('t', '1 a large', '2 b large');
+    },
+  );
+
+  withReplica(
+    'a replica takes events from before its first snapshot, although earlier ones are deleted',
+    async (bed) => {
+      bed.logStart = 5;
+      const row = bed.row(1, { s: 'a' });
+      await bed.put([{ ...row, valueSchema: { type: 'struct', ...row.valueSchema, name: 'shop.t.Value' } }]);
+      await bed.has('t', '1 a');
+    },
+  );
 
   withReplica('a held row takes its later changes, and returns when it fits', async (bed) => {
     await bed.sql(UNIQUE);

@@ -39,6 +39,25 @@ export function rowTests(): void {
     assert.deepEqual([await bed.sql('SELECT id FROM log'), bed.progress.report().skipped], [['1'], 1]);
   });
 
+  withSink(
+    'a log appends updates, and counts deletes and truncations until they are declined',
+    async (bed) => {
+      const log = { 'pk.mode': 'kafka' };
+      const records = (body: string) => [event(bed, 'u', { id: 1, body }), bed.row(1), event(bed, 't')];
+      await bed.sql(`CREATE TABLE t (__connect_topic text, __connect_partition int, __connect_offset bigint, id int,
+      body text, PRIMARY KEY (__connect_topic, __connect_partition, __connect_offset))`);
+      for (const [body, settings] of [
+        ['a', {}],
+        [UNAVAILABLE, { 'insert.mode': 'upsert', 'delete.enabled': 'false', 'truncate.enabled': 'false' }],
+      ] as const) {
+        await bed.open({ ...log, ...settings });
+        await bed.put(records(body));
+        assert.equal(bed.progress.report().skipped, 2);
+      }
+      await bed.has('t', 't 0 0 1 a', 't 0 3 1 null');
+    },
+  );
+
   withSink('a truncation is not applied if other partitions may have newer rows', async (bed) => {
     await bed.sql('CREATE TABLE t (id int); INSERT INTO t VALUES (1)');
     bed.partitionCount = 2;
@@ -61,6 +80,43 @@ export function rowTests(): void {
     await bed.open({ ...settings, ...ACCEPTS_GAPS });
     await bed.put([unwrapped]);
     await bed.has('t', '1');
+  });
+
+  withSink('a new table needs the start of its topic, unless the sink has read that', async (bed) => {
+    const settings = { ...UPSERT, 'auto.create': 'true', 'offsets.storage': 'database' };
+    const typed = () => {
+      const { valueSchema, value, ...record } = bed.row(1, {});
+      const fields = [{ name: 'after', schema: valueSchema ?? assert.fail() }];
+      const change = { op: 'c', after: value, source: { connector: 'postgresql' } };
+      return { ...record, value: change, valueSchema: { type: 'struct', fields } as const };
+    };
+    await bed.open(settings);
+    bed.logStart = 5;
+    const first = typed();
+    await assert.rejects(bed.put([first]), /would lack rows/);
+    bed.logStart = 0;
+    await bed.put([first]);
+    bed.logStart = 5;
+    await bed.put([{ ...typed(), topic: 'routed' }]);
+    await bed.has('t', '1');
+    await bed.has('routed', '1');
+  });
+
+  withSink('an update without the value of a required column keeps that value', async (bed) => {
+    await bed.sql(
+      "CREATE TABLE t (id int PRIMARY KEY, n int, body text NOT NULL); INSERT INTO t VALUES (1, 0, 'large')",
+    );
+    const update = (id: number, key: string) => ({
+      ...event(bed, 'u', { id, n: 1, body: UNAVAILABLE }),
+      headers: [{ key, value: 'true' }],
+    });
+    await bed.open({ ...UPSERT, 'offsets.storage': 'database' });
+    await bed.put([update(2, SNAPSHOT_PENDING_HEADER), update(1, 'other')]);
+    await bed.has('t', '1 1 large');
+    await assert.rejects(
+      bed.put([update(2, SNAPSHOT_PENDING_HEADER), update(3, 'other')]),
+      /does not have its row/,
+    );
   });
 
   withSink('an update without its large value needs its row, unless a snapshot follows', async (bed) => {
