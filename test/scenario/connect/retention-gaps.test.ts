@@ -61,6 +61,33 @@ describe('a sink whose topic loses records to retention', () => {
     assert.deepEqual(written, []);
   });
 
+  withTasks('stops also if it has read records and has not committed yet', async (bench) => {
+    const { send, expire } = setUp(bench);
+    for (const value of 'abcde') await send(value);
+    const written: unknown[] = [];
+    const put = async (records: readonly { value: unknown }[]) => {
+      written.push(...records.map(({ value }) => value));
+      if (written.length === 1) await expire(4);
+    };
+    const sink = sinkConnector({ name: 'sink', config: {}, open: () => ({ put }) });
+    const host = bench.host([sink], { 'offset.flush.interval.ms': '600000' });
+    const runner = bench.start(host, { ...SETTINGS, 'consumer.override.max.partition.fetch.bytes': '1' });
+    await bench.until(() => /^FAILED.*Offsets \d to 3 /.test(bench.status));
+    await runner.stop();
+    assert.ok(!written.includes('e'));
+  });
+
+  withTasks('reads from the start if its offset is after the end of the topic', async (bench) => {
+    const { written, host, send, run } = setUp(bench);
+    await send('a');
+    const change = { partition: { kafka_topic: 'data', kafka_partition: 0 }, offset: { kafka_offset: 9 } };
+    await alterOffsets(host, { name: 'c', settings: SETTINGS }, [change], confirmStopped);
+    await run(() => written.length === 1);
+    await send('b');
+    await run(() => written.length > 1);
+    assert.deepEqual(written, ['a', 'b']);
+  });
+
   withTasks('continues if they were written, aborted, markers, or older than the sink', async (bench) => {
     const { written, host, send, expire, run } = setUp(bench);
     await send('old');
@@ -129,6 +156,17 @@ describe('a mirror whose source loses records to retention', () => {
       },
       { 'log.retention.check.interval.ms': '1000', 'log.initial.task.delay.ms': '0' },
     );
+
+  withBroker('starts at the oldest record that is left', async ({ cluster, env, admin, producer }) => {
+    await secondCluster(cluster, env);
+    await admin.createTopics([{ name: 'orders' }]);
+    await producer.sendMany(['a', 'b', 'c'].map((value) => ({ topic: 'orders', value })));
+    await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
+    const worker = await startWorker(env, B);
+    await worker.putConnector('m', mirror(A));
+    await cluster.sim.advance(4000);
+    assert.equal((await read(env, B, 'a.orders')).map(({ value }) => value).join(), 'c');
+  });
 
   withBroker(
     'waits only with that partition, until the user sets its offset',

@@ -66,6 +66,22 @@ async function denyWrites(bench: TaskBench): Promise<void> {
 }
 
 describe('a source task', () => {
+  for (const [value, namesRemedy] of [
+    [{ op: 't' }, true],
+    [{ op: 'c' }, false],
+    ['t', false],
+  ] as const)
+    withTasks(`fails if a compacted topic refuses ${JSON.stringify(value)} without a key`, async (bench) => {
+      await bench.admin.createTopics([{ name: 'rows', configs: { 'cleanup.policy': 'compact' } }]);
+      const records = [{ topic: 'rows', value, sourcePartition: PARTITION, sourceOffset: { next: 1 } }];
+      const poll = () => bench.wait(30).then(() => records.splice(0));
+      const source = sourceConnector({ name: 'counter', config: {}, open: () => ({ poll }) });
+      const runner = bench.start(bench.host([source]), SETTINGS);
+      await bench.until(() => bench.status.startsWith('FAILED'));
+      assert.equal(/truncate event.*skipped.operations=t/.test(bench.status), namesRemedy, bench.status);
+      await runner.stop();
+    });
+
   withTasks(
     'with `skipped` is told of records that are too large or for a denied topic, and writes the others',
     async (bench) => {

@@ -166,6 +166,41 @@ describe('converters, transforms and predicates', () => {
     await assert.rejects(read('{"a":9007199254740993.5}'), /Field a would be rounded/);
   });
 
+  it('drop only an undeclared null, and find losses in arrays and maps', async () => {
+    const read = async (schema: object, payload: string) =>
+      (await fromEnvelope(`{"schema":${JSON.stringify(schema)},"payload":${payload}}`)).value;
+    const struct = { type: 'struct', fields: [{ type: 'int32', field: 'a' }] };
+    assert.deepEqual(await read(struct, '{"b":null,"a":1}'), { a: 1 });
+    await assert.rejects(
+      read({ type: 'array', items: struct }, '[{"a":1},{"a":1,"b":2}]'),
+      /Field \[\].b would be dropped/,
+    );
+    const map = { type: 'map', keys: { type: 'int32' }, values: struct };
+    await assert.rejects(read(map, '[[1,{"a":1,"b":2}]]'), /would be dropped/);
+  });
+
+  it('write the text of ISO-8859-1, and all digits of a number', async () => {
+    const converter = await converterOf('StringConverter', { 'converter.encoding': 'ISO-8859-1' });
+    const { value } = await fromEnvelope('{"schema":null,"payload":9007199254740993.5}');
+    assert.deepEqual(await converter.fromConnect('t', undefined, 'ü'), Buffer.of(0xfc));
+    assert.equal(String(await converter.fromConnect('t', undefined, value)), '9007199254740993.5');
+    const plugin = await plugins.transform('Flatten$Value');
+    const flatten = plugin.create(...(await configured(plugin, {})));
+    assert.throws(() => flatten({ topic: 't', value }), /is a number with more digits than float64/);
+  });
+
+  it("read an outbox event's time in the form of time.precision.mode=connect", async () => {
+    const one = outboxCase({ 'table.field.event.timestamp': 'zoned' }, { zoned: 1_700_000_000_456 });
+    const value = one.value?.replaceAll(
+      /"type":"string"([^{}]*)"io.debezium.time.ZonedTimestamp"/g,
+      `"type":"int64"$1"${TIMESTAMP}"`,
+    );
+    assert.equal(
+      ((await run({ ...one, value })) as string[]).at(-1),
+      'partition=null timestamp=1700000000456',
+    );
+  });
+
   it('read alternating schemas of one topic, and reuse each', async () => {
     const first = await fromEnvelope(TYPED.row);
     await fromEnvelope(TYPED.update);

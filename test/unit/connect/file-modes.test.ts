@@ -163,6 +163,36 @@ test('stops at the last line of a rotated file if it has no line break, until it
   assert.deepEqual(await bed.read(source), ['b', 'c']);
 });
 
+test('with mode=follow lets the writer finish the last line of a rotated file while the new one is empty', async (bed) => {
+  bed.append('/in/app.log', 'a\nb');
+  const source = await bed.source({ file: '/in/app.log', mode: 'follow' });
+  assert.deepEqual(await bed.read(source), ['a']);
+  await bed.sim.advance(30_000);
+  await source.poll();
+  assert.match(bed.errors.get('/in/app.log') ?? '', /no line break.*last.line.wait.ms=5000/);
+  bed.env.disk.rename('/in/app.log', '/in/app.log.1');
+  bed.append('/in/app.log', '');
+  assert.deepEqual(await bed.read(source), []);
+  bed.append('/in/app.log.1', 'c\n');
+  bed.append('/in/app.log', 'd\n');
+  assert.deepEqual(await bed.read(source), ['bc', 'd']);
+});
+
+for (const [waitMs, error, values] of [
+  ['60000', /^$/, ['b']],
+  ['-1', /no line break.*last.line.wait.ms=5000/, []],
+] as const)
+  test(`reports a last line only if last.line.wait.ms=${waitMs} will not read it`, async (bed) => {
+    bed.append('/in/a', 'a\nb');
+    const source = await bed.source({ file: '/in/a', 'last.line.wait.ms': waitMs });
+    assert.deepEqual(await bed.read(source), ['a']);
+    await bed.sim.advance(30_000);
+    await source.poll();
+    assert.match(bed.errors.get('/in/a') ?? '', error);
+    await bed.sim.advance(30_000);
+    assert.deepEqual(await bed.read(source), values);
+  });
+
 test('reads the rest of a file that is rotated just before it is compared', async (bed) => {
   const { disk } = bed.env;
   bed.append('/in/app.log', 'a\n');

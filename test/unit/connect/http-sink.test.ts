@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { KEYS, problemsOf } from '../../../src/connect/connectors/http/config.ts';
 import { Endpoint } from '../../../src/connect/connectors/http/endpoint.ts';
 import { httpSink } from '../../../src/connect/connectors/http/index.ts';
+import { SOURCE_HEADER } from '../../../src/connect/connectors/postgres/delete-headers.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { OutgoingRequest } from '../../../src/env/http.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
@@ -85,6 +86,61 @@ it('the HTTP sink sends the records before one that fails the task', async () =>
   }));
   await assert.rejects(async () => task.put(records, new AbortController().signal), /tombstone/);
   assert.equal(sent, 1);
+});
+
+it('by default the HTTP sink skips only the tombstone that follows a delete event', async () => {
+  const { env } = new Simulation({ seed: 1 }).host('worker');
+  const send = async () => ({ status: 200, headers: new Map(), body: Buffer.alloc(0) });
+  const settings = { 'http.api.url': 'http://api/' };
+  const isSkipped = async (...parts: object[]) => {
+    const errors: unknown[] = [];
+    const task = await httpSink.open(parseConfig(KEYS, settings), {
+      env: { ...env, http: { agent: () => ({ send }) } },
+      log: env.log,
+      settings,
+      retained: new Set(),
+      written: () => undefined,
+      reject: (_: unknown, error: unknown) => errors.push(error),
+    } as never);
+    const records = parts.map((part, offset) => ({
+      topic: 't',
+      value: null,
+      ...part,
+      original: { topic: 't', partition: 0, offset },
+    }));
+    await task.put(records, new AbortController().signal);
+    assert.match(`${errors}`, /^$|is a tombstone/);
+    return errors.length === 0;
+  };
+  for (const [value, isDelete] of [
+    [{ op: 'd' }, true],
+    [{ __op: 'd' }, true],
+    [{ __deleted: 'true' }, true],
+    [{ schema: null, payload: { op: 'd' } }, true],
+    ['{"op": "d"}', true],
+    [{ op: 'u', __deleted: 'false' }, false],
+    [{ payload: { op: 'd' } }, false],
+    ['{"op":"u"}', false],
+  ] as const)
+    assert.equal(await isSkipped({ value }, {}), isDelete, JSON.stringify(value));
+  assert.equal(await isSkipped({ headers: [{ key: SOURCE_HEADER, value: 'table=t' }] }), true);
+  assert.equal(await isSkipped({ value: undefined, headers: [{ key: 'other', value: '' }] }), false);
+});
+
+it("the HTTP sink keeps the worker's key converter only if it may use keys", async () => {
+  const converterOf = async (own: Record<string, string>) => {
+    const settings = { 'http.api.url': 'http://api/', ...own };
+    const tasks = await httpSink.taskConfigs?.(parseConfig(KEYS, settings), 1, { settings } as never);
+    return tasks?.[0]?.['key.converter'];
+  };
+  assert.match(`${await converterOf({})}`, /StringConverter/);
+  for (const settings of [
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the variables of the configuration have this syntax
+    { 'http.api.url': 'http://api/${key}' },
+    { 'behavior.on.null.values': 'DELETE' },
+    { transforms: 'a' },
+  ])
+    assert.equal(await converterOf(settings), undefined);
 });
 
 for (const [accepted, expected] of [

@@ -22,6 +22,9 @@ test('TimestampConverter reads hours, weeks, padded days and zone names', async 
     ['yyyy-DDD', '2024-070', '2024-03-10'],
     ['yyyy.ww', '2024.11', '2024-03-10'],
     ['YYYY-ww EEE', '2025-01 Tue', '2024-12-31'],
+    ['YYYY-ww', '2022-53', '2022-12-25'],
+    ['YYYY-ww EEE dd', '2025-01 Tue 31', '2024-12-31'],
+    ['yyyy-MM-dd HH:mm:ss', '2016-12-31 23:59:60', '2017-01-01'],
     ['yyyy-MM-dd hh:mm', '2024-03-10 12:15', '2024-03-10T12:15Z'],
     ['yyyy-MM-dd HH:mm a', '2024-03-10 03:15 PM', '2024-03-10T15:15Z'],
     ['yyyy-MM-dd HH:mm', '2024-03-10 03:15:00+00:00', '2024-03-10T03:15Z'],
@@ -43,6 +46,10 @@ test('TimestampConverter refuses a time that does not exist, or that it would re
     ['yyyy-MM-dd', '2025-02-29'],
     ['yyyy-DDD', '2025-366'],
     ['dd/MM/yyyy', '25/03/25'],
+    ['yyyy-MM', '2025-00'],
+    ['YYYY-ww', '2025-00'],
+    ['YYYY-ww', '2025-54'],
+    ['HH:mm:ss', '08:15:61'],
     ['HH:mm', '24:01'],
     ['HH:mm', '08:60'],
     ['HH:mm', '08:15:30 PM'],
@@ -81,6 +88,26 @@ test('a misleading date pattern is refused, and a stored one fails only at a tim
   }
 });
 
+test('a date pattern with an unknown letter is refused, and a stored misleading one reads no time', async () => {
+  await assert.rejects(timestamps('yyyy-MM-ddTHH'), /cannot contain T/);
+  const plugin = await plugins.transform('TimestampConverter$Value');
+  const [, context] = await configured(plugin, { 'target.type': 'unix' });
+  const stored = plugin.create(
+    parseConfig(plugin.config, { format: 'yyyy-mm-dd', 'target.type': 'unix' }),
+    context,
+  );
+  assert.throws(() => stored({ topic: 't', value: '2024-03-10' }), /m is the minute/);
+});
+
+test('Cast reads an exponent and Infinity, and refuses to make a string of an array', async () => {
+  const cast = async (spec: string, value: unknown) => (await created('Cast$Value', { spec })).apply(value);
+  const { value } = await fromEnvelope('{"schema":null,"payload":9.00719925474099301e18}');
+  assert.equal(await cast('int64', value), 9_007_199_254_740_993_010n);
+  assert.equal(await cast('int64', '-9223372036854775808'), -(2n ** 63n));
+  assert.equal(await cast('float64', '-Infinity'), -Infinity);
+  await assert.rejects(cast('string', [1]), /to be cast to string, but is an array/);
+});
+
 test('Cast drops the fraction of a number with many digits, and refuses one that is too large', async () => {
   const { value } = await fromEnvelope('{"schema":null,"payload":9007199254740993.5}');
   assert.equal((await created('Cast$Value', { spec: 'int64' })).apply(value), 9007199254740993n);
@@ -103,6 +130,43 @@ test('Cast to float32 without a schema keeps the shortest digits', async () => {
 test('MaskField without a schema replaces a whole number with a fraction', async () => {
   const { apply } = await created('MaskField$Value', { fields: 'price', replacement: '1.5' });
   assert.deepEqual(apply({ price: 10 }), { price: 1.5 });
+});
+
+test('MaskField masks numbers with more digits than float64', async () => {
+  const { value } = await fromEnvelope(
+    '{"schema":null,"payload":{"a":9007199254740993,"b":9007199254740993.5}}',
+  );
+  assert.deepEqual((await created('MaskField$Value', { fields: 'a,b' })).apply(value), { a: 0, b: 0 });
+});
+
+test('a required field gets its default also with replace.null.with.default=false', async () => {
+  const { transform } = await created('Cast$Value', {
+    spec: 'a:string,b:string',
+    'replace.null.with.default': 'false',
+  });
+  const fields = [
+    { name: 'a', schema: { type: 'int32', default: 1 } },
+    { name: 'b', schema: { type: 'int32', default: 1, optional: true } },
+  ] as const;
+  const record = {
+    topic: 't',
+    valueSchema: { type: 'struct', fields },
+    value: { a: null, b: null },
+  } as const;
+  assert.deepEqual(transform(record)?.value, { a: '1', b: null });
+});
+
+test('ReplaceField refuses a path, a column of a delete event, and a name within an included field', async () => {
+  for (const [settings, value, message] of [
+    [{ exclude: 'user.ssn' }, { user: { ssn: '1' } }, /user.ssn is a nested field/],
+    [{ exclude: 'ssn' }, { before: { ssn: '1' }, after: null }, /ssn is nested in a change event/],
+    [{ exclude: 'ssn', include: 'user' }, { user: { ssn: '1' } }, /ssn is nested in user/],
+  ] as const) {
+    const { apply } = await created('ReplaceField$Value', settings);
+    assert.throws(() => apply(value), message);
+  }
+  const other = { user: { name: 'a' } };
+  assert.deepEqual((await created('ReplaceField$Value', { exclude: 'user.ssn' })).apply(other), other);
 });
 
 test('MaskField and ReplaceField refuse a name to hide that only a visible nested field has', async () => {

@@ -4,6 +4,7 @@ import type { Settings } from '../../../src/connect/core/config.ts';
 import { sourceConnector } from '../../../src/connect/core/connector.ts';
 import { wholeMatch } from '../../../src/connect/core/patterns.ts';
 import { Plugins } from '../../../src/connect/plugins/plugins.ts';
+import { jsonOf, patchOf } from '../../../src/connect/rest/requests.ts';
 import { nodeConfigSources } from '../../../src/env/node/node-config-sources.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 
@@ -80,6 +81,25 @@ describe("a connector's configuration", () => {
     });
     const problem = problems.find(({ key }) => key === 'transforms.mask.fields');
     assert.match(problem?.message ?? '', /^email is not a field .* ExtractNewRecordState/);
+  });
+
+  it('may hide a column of change events after it has unwrapped them', async () => {
+    const { problems } = await pluginsOf().validate({
+      name: 'a',
+      'connector.class': 'PostgresSource',
+      transforms: 'unwrap,mask',
+      'transforms.unwrap.type': 'ExtractNewRecordState',
+      'transforms.mask.type': 'MaskField$Value',
+      'transforms.mask.fields': 'email',
+    });
+    assert.deepEqual(
+      problems.filter(({ key }) => key.startsWith('transforms')),
+      [],
+    );
+  });
+
+  it('keeps all digits of a number in its JSON', () => {
+    assert.deepEqual(patchOf(jsonOf('{"pin":123456789012345678901}')), { pin: '123456789012345678901' });
   });
 
   it("hides the worker's secrets in errors", async () => {
