@@ -191,7 +191,7 @@ describe('converters, transforms and predicates', () => {
 
   it("read an outbox event's time in the form of time.precision.mode=connect", async () => {
     const one = outboxCase({ 'table.field.event.timestamp': 'zoned' }, { zoned: 1_700_000_000_456 });
-    const value = one.value?.replaceAll(
+    const value = `${one.value}`.replaceAll(
       /"type":"string"([^{}]*)"io.debezium.time.ZonedTimestamp"/g,
       `"type":"int64"$1"${TIMESTAMP}"`,
     );

@@ -236,9 +236,11 @@ for (const [hiding, isHidden] of [
 
 it("a user's offset for a table or for the list of tables must be readable", () => {
   const alter = (table: string, offset: OffsetMap) => () =>
-    postgresSource.alterOffsets?.(parseConfig(CAPTURE_KEYS, REQUIRED), [
-      { partition: { server: 'shop', table }, offset },
-    ]);
+    postgresSource.alterOffsets?.(
+      parseConfig(CAPTURE_KEYS, REQUIRED),
+      [{ partition: { server: 'shop', table }, offset }],
+      {} as never,
+    );
   assert.doesNotThrow(alter('*', { tables: '["public.items"]' }));
   for (const key of ['tables', 'hidden', 'unowned'])
     assert.throws(alter('*', { [key]: 'x' }), new RegExp(`a JSON array in "${key}"`));
