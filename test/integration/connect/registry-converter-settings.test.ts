@@ -260,3 +260,16 @@ test('a converter waits for a slow refresh before an expired latest version refu
   assert.equal(await idOf('B'), 2);
   await assert.rejects(idOf('C'), { code: 'INVALID_VALUE' });
 });
+
+test('JsonSchemaConverter reads a missing property as null, although it has a default', async (t) => {
+  const registry = await registryOf(t);
+  const note = { oneOf: [{ type: 'null' }, { type: 'string', default: 'none' }] };
+  const head = Buffer.alloc(5);
+  head.writeInt32BE(
+    registry.add('t-value', { type: 'JSON', schema: { type: 'object', properties: { note } } }),
+    1,
+  );
+  const converter = await open(t, { [URL_KEY]: registry.url }, 'JsonSchemaConverter');
+  const { schema, value } = await converter.toConnect('t', Buffer.concat([head, Buffer.from('{}')]));
+  assert.deepEqual([schema?.fields?.[0]?.schema.default, value], ['none', { note: null }]);
+});

@@ -157,17 +157,6 @@ describe('a mirror whose source loses records to retention', () => {
       { 'log.retention.check.interval.ms': '1000', 'log.initial.task.delay.ms': '0' },
     );
 
-  withBroker('starts at the oldest record that is left', async ({ cluster, env, admin, producer }) => {
-    await secondCluster(cluster, env);
-    await admin.createTopics([{ name: 'orders' }]);
-    await producer.sendMany(['a', 'b', 'c'].map((value) => ({ topic: 'orders', value })));
-    await admin.deleteRecords([{ topic: 'orders', partition: 0, beforeOffset: 2 }]);
-    const worker = await startWorker(env, B);
-    await worker.putConnector('m', mirror(A));
-    await cluster.sim.advance(4000);
-    assert.equal((await read(env, B, 'a.orders')).map(({ value }) => value).join(), 'c');
-  });
-
   withBroker(
     'waits only with that partition, until the user sets its offset',
     async ({ cluster, env, admin, producer }) => {

@@ -176,7 +176,8 @@ describe('converters, transforms and predicates', () => {
       /Field \[\].b would be dropped/,
     );
     const map = { type: 'map', keys: { type: 'int32' }, values: struct };
-    await assert.rejects(read(map, '[[1,{"a":1,"b":2}]]'), /would be dropped/);
+    for (const payload of ['[[1,{"a":1,"b":2}]]', '[{"key":1,"value":{"a":1,"b":2}}]'])
+      await assert.rejects(read(map, payload), /would be dropped/);
   });
 
   it('write the text of ISO-8859-1, and all digits of a number', async () => {

@@ -169,6 +169,17 @@ it('a snapshot has the row of a deferrable key, although its insert was streamed
   assert.equal(merge.release()[0]?.streamed, undefined);
 });
 
+it('an inserted row stays known after an update that sends its old values', () => {
+  const merge = new ChunkMerge();
+  const insert = streamed('insert', '1');
+  const values = { ...insert.row, version: '1' };
+  merge.before(insert, true);
+  merge.before({ ...insert, operation: 'update', old: insert.row, row: values }, true);
+  const rows = [{ values, xmin: 0 }];
+  merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility: new Visibility('9:9:'), rows });
+  assert.equal(merge.release()[0]?.streamed, 'current');
+});
+
 const KEYLESS = { ...TABLE, key: [] };
 const ROW = { id: '1', version: '1', large: '' };
 

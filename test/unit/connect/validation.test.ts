@@ -99,7 +99,7 @@ describe("a connector's configuration", () => {
   });
 
   it('keeps all digits of a number in its JSON', () => {
-    assert.deepEqual(patchOf(jsonOf('{"pin":123456789012345678901}')), { pin: '123456789012345678901' });
+    assert.deepEqual(patchOf(jsonOf('{"a":9007199254740993.5}')), { a: '9007199254740993.5' });
   });
 
   it("hides the worker's secrets in errors", async () => {

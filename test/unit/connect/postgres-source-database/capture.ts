@@ -90,6 +90,9 @@ export function captureTests(): void {
         assert.equal(version?.hasAlteredRows, isAltered, change);
         stored = version?.fingerprint;
       }
+      await bed.sql('ALTER PUBLICATION p SET TABLE t (id, twice); ALTER TABLE t RENAME other TO unlisted');
+      const [version] = await tableVersions(sql, config, await publishedTables(sql, config), () => stored);
+      assert.equal(version?.hasAlteredRows, false);
     },
   );
 

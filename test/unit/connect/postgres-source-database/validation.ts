@@ -10,7 +10,7 @@ export function validationTests(): void {
     const wildcard = { 'table.include.list': 'public\\..*' };
     const refusal = /^error table.include.list: Updates and deletes of public.t cannot be captured/;
     await bed.sql('CREATE TABLE t (id int); CREATE UNLOGGED TABLE scratch (id int)');
-    await bed.finds(wildcard, refusal);
+    await bed.finds({ ...wildcard, transforms: 'a', 'transforms.a.type': 'RegexRouter' }, refusal);
     await bed.finds({ ...listed, 'replica.mode': 'true' }, /a replica cannot copy it/);
     for (const settings of [
       OUTBOX,
@@ -19,8 +19,8 @@ export function validationTests(): void {
       { 'replica.identity.autoset.values': 'public.t:FULL' },
     ])
       await bed.finds({ ...listed, ...settings });
+    await bed.finds({ ...listed, 'publication.autocreate.mode': 'disabled' }, /^error publication.name/);
     await bed.sql('CREATE PUBLICATION p');
-    await bed.finds({ ...listed, 'publication.autocreate.mode': 'disabled' });
     await bed.createSlot();
     await bed.finds(wildcard);
     await bed.finds(listed, refusal);
@@ -43,7 +43,7 @@ export function validationTests(): void {
     await bed.sql(`CREATE TABLE t (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (2 * id) STORED);
       ALTER TABLE t REPLICA IDENTITY FULL`);
     const listed = { 'table.include.list': 'public.t' };
-    await bed.finds(listed);
+    await bed.finds({ ...listed, 'replica.mode': 'true', 'skipped.operations': 't' });
     await bed.sql('ALTER TABLE t ADD thrice int GENERATED ALWAYS AS (3 * id) VIRTUAL');
     await bed.finds(
       listed,
@@ -89,10 +89,17 @@ export function validationTests(): void {
   withSource('a table that the role cannot add to the publication is refused', async (bed) => {
     await bed.sql(`CREATE ROLE reader REPLICATION IN ROLE pg_read_all_data;
       GRANT CREATE ON DATABASE postgres TO reader; ${USERS}; SET ROLE reader`);
-    await bed.finds({}, /^error database.user: .* CREATE PUBLICATION p FOR TABLE "public"."users"/);
+    await bed.finds(
+      { 'publication.event.trigger': 'true' },
+      /^warning publication.event.trigger: .*CREATE EVENT TRIGGER/s,
+      /^error database.user: .* CREATE PUBLICATION p FOR TABLE "public"."users"/,
+    );
     await bed.sql('RESET ROLE; ALTER TABLE users OWNER TO reader; CREATE PUBLICATION p; SET ROLE reader');
     await bed.finds(TOLERANT, /^warning database.user: .* ALTER PUBLICATION p ADD TABLE "public"."users"/);
-    await bed.sql('RESET ROLE; ALTER PUBLICATION p OWNER TO reader; SET ROLE reader');
+    // No role could add these tables' changes.
+    await bed.sql(`RESET ROLE; ALTER PUBLICATION p OWNER TO reader; CREATE TABLE keyless (id int);
+      ALTER PUBLICATION p SET (publish_via_partition_root); CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id);
+      CREATE UNLOGGED TABLE cache PARTITION OF t DEFAULT; SET ROLE reader`);
     await bed.finds({});
   });
 
