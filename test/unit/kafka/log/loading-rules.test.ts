@@ -335,6 +335,11 @@ describe('a log directory whose log ends at offset 2', () => {
         { segments: { 0: batches(0, 1), 3: batches(3) } },
         { ...usual, shortened: ['damaged'], warnings: 1 },
       ],
+      [
+        'is complete after recovery has truncated preallocated space',
+        { segments: { 0: Buffer.concat([batches(0, 1), Buffer.alloc(100)]) }, config: { preallocate: true } },
+        { ...usual, warnings: 2 },
+      ],
       ['misses a log that a checkpoint lists', checkpoint('u 0 0'), { ...usual, gone: ['u-0'] }],
       [
         'does not count a future log as shortened',
@@ -408,10 +413,13 @@ describe('the index of the segment from 10 to 20', () => {
   );
 });
 
-describe('retention, for a segment whose newest record is a second old', () => {
+describe('retention, for a segment whose newest record is ten minutes old', () => {
+  const minuteMs = 60_000;
   const nowMs = recordingEnv().clock.nowMs();
   const segment = Buffer.concat(
-    [nowMs - 2000, nowMs - 1000].map((timestamp, offset) => replicatedBatch(offset, 1, { timestamp })),
+    [nowMs - 20 * minuteMs, nowMs - 10 * minuteMs].map((timestamp, offset) =>
+      replicatedBatch(offset, 1, { timestamp }),
+    ),
   );
   const entry = (timestamp: number, offset: number) => {
     const bytes = Buffer.alloc(12);
@@ -426,7 +434,7 @@ describe('retention, for a segment whose newest record is a second old', () => {
         files: { [fileName(0, '.timeindex')]: index },
         checkpoints: { replication: 2 },
         isClean: true,
-        config: { retentionMs: 1500 },
+        config: { retentionMs: 15 * minuteMs },
         ...stored,
       });
       log?.applyRetention();
@@ -434,7 +442,7 @@ describe('retention, for a segment whose newest record is a second old', () => {
       return { logStartOffset: log?.logStartOffset, isRebuilt };
     },
     [
-      ['keeps it', { index: entry(nowMs - 1000, 1) }, { logStartOffset: 0, isRebuilt: false }],
+      ['keeps it', { index: entry(nowMs - 10 * minuteMs, 1) }, { logStartOffset: 0, isRebuilt: false }],
       [
         'keeps it although its time index has only zeros',
         { index: Buffer.alloc(120) },
@@ -447,12 +455,12 @@ describe('retention, for a segment whose newest record is a second old', () => {
       ],
       [
         'keeps it although its time index lacks the last entry',
-        { index: entry(nowMs - 2000, 0) },
+        { index: entry(nowMs - 20 * minuteMs, 0) },
         { logStartOffset: 0, isRebuilt: true },
       ],
       [
         'keeps its indexes if only a damaged batch is later than their last entry',
-        { index: entry(nowMs - 1200, 0), segments: { 0: corrupted(segment), 2: batches() } },
+        { index: entry(nowMs - 12 * minuteMs, 0), segments: { 0: corrupted(segment), 2: batches() } },
         { logStartOffset: 0, isRebuilt: false },
       ],
     ],

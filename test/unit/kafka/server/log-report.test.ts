@@ -206,6 +206,16 @@ describe('at startup, a log', () => {
         { found: { shortened: new Map([['t-0', 'unflushed'] as const]) } },
         ['unflushed'],
       ],
+      [
+        'is in doubt if recovery has truncated it',
+        { found: { shortened: new Map([['t-0', 'damaged'] as const]) } },
+        ['damaged'],
+      ],
+      [
+        'is not in doubt after that as the only replica',
+        { found: { shortened: new Map([['t-0', 'damaged'] as const]) }, replicas: [1] },
+        [],
+      ],
       ['is in doubt after a reboot', IN_DOUBT, ['rebooted']],
       ['is not in doubt as the only replica', { ...IN_DOUBT, replicas: [1] }, []],
       ['can be missing as the only replica', { ...LOST, replicas: [1] }, ['missing']],
