@@ -58,6 +58,18 @@ describe("reading the brokers' events", () => {
       assert.deepEqual((await read(cluster, batch.cursors)).events, []);
     }));
 
+  it('waits for a broker that is still reading its stored events', () =>
+    new ClusterSimulation(1).run(1, async (cluster) => {
+      await cluster.sim.advance(1000);
+      const history = cluster.brokers.get(1)?.events ?? assert.fail();
+      const stored = { ...(history.read().events[0] ?? assert.fail()), startId: 1, sequence: 1 };
+      history.expectStored();
+      const batch = read(cluster);
+      await cluster.sim.advance(500);
+      Array.from(history.restore({ events: [stored], droppedUntilMs: null }));
+      assert.deepEqual((await batch).events[0], stored);
+    }));
+
   it('reports a broker as unreachable until it restarts, also after its registration has ended', () =>
     new ClusterSimulation(1).run(2, async (cluster) => {
       await cluster.sim.advance(1000);

@@ -99,6 +99,11 @@ describe('jsonSerde', () => {
     });
   });
 
+  it('refuses a value that JSON cannot express, also in a store', () => {
+    for (const serde of [jsonSerde<unknown>(), lossless(jsonSerde<unknown>())])
+      assert.throws(() => written(() => 1, serde), { code: 'SERIALIZATION' });
+  });
+
   it('stores the same bytes whatever bigints is, and returns a large number as a number', () => {
     const value = { sum: 1e18, id: 10n ** 18n };
     const text = `{"sum":1000000000000000000,"id":"1000000000000000000"}\n\t  \t \t\r`;
@@ -118,4 +123,5 @@ it('the serdes for numbers and strings refuse what they would change', () => {
   ] as const)
     for (const value of values) assert.throws(() => written(value, serde), { code: 'SERIALIZATION' });
   assert.equal(read(written(19, int32Serde), int32Serde), 19);
+  assert.equal(Buffer.from(float64Serde.serialize(-1.5, CONTEXT)).toString('hex'), 'bff8000000000000');
 });

@@ -34,8 +34,8 @@ export class ClassicGroup {
     return this.observer;
   }
 
-  async start(brokers: number): Promise<void> {
-    await this.cluster.start(brokers);
+  async start(brokers: number, settings?: Record<string, string>): Promise<void> {
+    await this.cluster.start(brokers, settings);
     this.observer = await ZooKeeperClient.connect(this.cluster.sim.host('observer').env, {
       connectString: 'zk:2181',
     });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { HandlerWorld, numbered } from './handler-world.ts';
@@ -190,6 +191,21 @@ describe('a consumer', () => {
         await consumer.close();
         assert.equal(await world.committed(), expected);
       }));
+
+  it('auto-commits nothing after its first commit, before the processed records, has failed', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(numbered('v', 3));
+      const consumer = world.member('a', { autoCommitIntervalMs: 5000, maxPollRecords: 1 });
+      for (let count = 0; count < 3; count++) await consumer.poll();
+      const place = { topic: 'in', partition: 0 };
+      await assert.rejects(consumer.commit([{ ...place, offset: 1, metadata: 'x'.repeat(5000) }]), {
+        code: 'OFFSET_METADATA_TOO_LARGE',
+      });
+      await world.sleep(70_000);
+      await consumer.close();
+      await using admin = new Admin(world.sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+      assert.equal((await admin.listConsumerGroupOffsets(['group'])).get('group')?.get('in-0'), undefined);
+    }));
 
   it('auto-commits the processed records on close() if the commit before it fails', () =>
     HandlerWorld.tell(async (world) => {

@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { consumerPartitions } from '../../../../src/clients/kafka/admin/group-positions.ts';
 import { ClusterSimulation } from '../../../support/kafka/cluster-simulation.ts';
+import { HandlerWorld, numbered } from './handler-world.ts';
 
 it('the lag of a group is reported within seconds although a partition has no leader', async () => {
   const servers = new ClusterSimulation(7, {
@@ -29,3 +30,28 @@ it('the lag of a group is reported within seconds although a partition has no le
     servers.end();
   });
 });
+
+it('the partitions of a group are sorted, and deleted records are not lag', () =>
+  HandlerWorld.tell(async (world) => {
+    await using admin = new Admin(world.sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+    await world.send(numbered('v', 10));
+    await admin.deleteRecords([{ topic: 'in', partition: 0, beforeOffset: 7 }]);
+    await admin.alterConsumerGroupOffsets('group', [
+      { topic: 'out', partition: 0, offset: 0 },
+      { topic: 'in', partition: 0, offset: 2 },
+    ]);
+    await using member = world.member('a', { enableAutoCommit: false });
+    member.subscribe(['in', 'in.dead']);
+    await member.poll();
+    const group = (await admin.describeConsumerGroups(['group'])).get('group') ?? assert.fail();
+    const rows = await consumerPartitions(admin, group, {});
+    assert.deepEqual(
+      rows.map(({ topic, partition, lag, deletedUnread }) => [topic, partition, lag, deletedUnread]),
+      [
+        ['in', 0, 3, 5],
+        ['in', 1, null, undefined],
+        ['in.dead', 0, null, undefined],
+        ['out', 0, 0, undefined],
+      ],
+    );
+  }));

@@ -148,6 +148,25 @@ describe('a consumer with latest reads from the beginning', () => {
       assert.deepEqual(await drain(consumer), ['new']);
     });
 
+  story('a partition that is added before the topic is subscribed to again', async (world, admin) => {
+    await using consumer = world.member('a', LATEST);
+    assert.deepEqual(await drain(consumer), []);
+    await admin.createPartitions([{ topic: 'in', totalCount: 3 }]);
+    await world.send(['new'], 2);
+    consumer.subscribe(['in', 'out']);
+    assert.deepEqual(await drain(consumer), ['new']);
+  });
+
+  story('a topic that is deleted and created again', async (world, admin) => {
+    await using consumer = world.member('a', LATEST);
+    assert.deepEqual(await drain(consumer), []);
+    await admin.deleteTopics(['in']);
+    assert.deepEqual(await drain(consumer), []);
+    await admin.createTopics([{ name: 'in' }]);
+    await world.send(['new']);
+    assert.deepEqual(await drain(consumer), ['new']);
+  });
+
   story('no topic that existed before a later subscription', async (world) => {
     await using consumer = world.member('a', LATEST);
     consumer.subscribe(/^in$/);
@@ -199,6 +218,8 @@ describe('a mistake is refused at the call', () => {
   story('in the options of a client', async (world) => {
     assert.throws(() => world.member('a', { fromBeginning: false } as never), /autoOffsetReset: 'latest'/);
     assert.throws(() => world.member('a', { fromBeginning: true } as never), /autoOffsetReset: 'earliest'/);
+    assert.throws(() => world.member('a', { fromBeginning: 'false' } as never), /autoOffsetReset: 'latest'/);
+    await world.member('a', { fromBeginning: true, autoOffsetReset: 'earliest' } as never).close();
     assert.throws(() => world.member('a', { enableAutoCommit: 'false' } as never), /without quotes/);
     assert.throws(() => world.producer({ idempotence: 'false' } as never), /without quotes/);
   });
@@ -217,11 +238,14 @@ describe('a mistake is refused at the call', () => {
     assert.ok(record);
     const copy = { ...record, topic: 'out', note: 'own' };
     assert.equal((await producer.send(copy)).offset, 0);
+    for (const fields of [{ Key: undefined }, { Key: 'own', key: 'k' }])
+      await assert.doesNotReject(producer.send({ topic: 'out', value: 'a', ...fields }));
   });
 
   story('in the arguments of subscribe', async (world) => {
     await using consumer = world.member();
     assert.throws(() => consumer.subscribe('in', 'out' as never), /subscribe\(\['in', 'out'\]\)/);
+    assert.doesNotThrow(() => ['in'].forEach(consumer.subscribe, consumer));
   });
 
   story('in an admin call that changes the cluster', async (_world, admin) => {

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperProducer } from '../../../../src/clients/kafka/zookeeper-based/zookeeper-producer.ts';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { seedRange, sweep } from '../../../support/seeds.ts';
+import { SETTINGS } from '../../../support/streams/one-broker.ts';
 import { ClassicGroup } from './classic-group.ts';
 
 /** Replicas of four partitions on two brokers. */
@@ -73,6 +75,38 @@ describe('a consumer that registers in ZooKeeper', { timeout: 120_000 }, () => {
       await group.leave('alpha');
       assert.deepEqual(await group.owners(), {});
       assert.deepEqual(await zookeeper.getChildren('/consumers/readers/ids'), []);
+    });
+  });
+
+  it('continues inside a batch and skips aborted records, and its producer refuses an undefined value', async () => {
+    const group = new ClassicGroup(5);
+    const { cluster } = group;
+    await cluster.sim.run(async () => {
+      await group.start(1, SETTINGS);
+      await cluster.createTopic('orders', [[1]]);
+      const { env } = cluster.sim.host('writer');
+      const producer = new Producer(env, { bootstrapServers: 'broker-1:9092', transactionalId: 'writer' });
+      const record = { topic: 'orders', value: 'v' };
+      await producer.initTransactions();
+      await producer.transaction(() => producer.sendMany([record, record]));
+      producer.beginTransaction();
+      await producer.send(record);
+      await producer.abortTransaction();
+      await producer.close();
+      const plain = await ZooKeeperProducer.connect(env, { zookeeperConnect: 'zk:2181' });
+      await assert.rejects(
+        plain.send('orders', [{ value: 'v' }, { value: undefined as never }]),
+        /value: null/,
+      );
+      await plain.close();
+      const last = await group.send(1);
+      for (const path of ['', '/offsets', '/offsets/orders'])
+        await group.zookeeper.create(`/consumers/readers${path}`);
+      await group.zookeeper.create('/consumers/readers/offsets/orders/0', '1');
+      await group.join('alpha');
+      await group.untilSeen(last);
+      assert.deepEqual([...group.seen.keys()], ['orders/0/1', 'orders/0/5']);
+      await group.end();
     });
   });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ConsumerRunConfig } from '../../../../src/clients/kafkajs/types/consumer.ts';
+import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { OffsetCommitRequest } from '../../../../src/wire/kafka/messages/08-offset-commit.ts';
 import { InitProducerIdRequest } from '../../../../src/wire/kafka/messages/22-init-producer-id.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
@@ -61,6 +62,50 @@ describe('streamkeeper/kafkajs with default options', () => {
       await producer.disconnect();
     }
     assert.deepEqual(world.asked('other', InitProducerIdRequest), []);
+  });
+
+  story('names the remedies if the broker denies idempotent writes', async ({ world }) => {
+    const denied = {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+      producerEpoch: -1,
+    };
+    world.cluster.interceptors.push((_, { apiKey }, next) =>
+      apiKey === InitProducerIdRequest.key ? denied : next(),
+    );
+    const producer = world.kafka('other').producer();
+    await producer.connect();
+    await assert.rejects(
+      producer.send({ topic, messages: [{ value: 'x' }] }),
+      /Grant Write.*idempotent: false/,
+    );
+    await producer.disconnect();
+  });
+
+  story('continues at an offset that is resolved beyond the batch', async ({ world, send, start }) => {
+    const values: string[] = [];
+    const uncommitted: unknown[] = [];
+    const { consumer } = await start(true, {
+      eachBatchAutoResolve: false,
+      eachBatch: async ({ batch, resolveOffset, uncommittedOffsets }) => {
+        values.push(batch.messages.map(({ value }) => value).join(''));
+        uncommitted.push(uncommittedOffsets().topics);
+        if (values.length === 1) await send('a', 'b', 'c');
+        resolveOffset(values.length === 1 ? '11' : batch.lastOffset());
+      },
+    });
+    await world.sleep('app', 10_000);
+    await consumer.disconnect();
+    assert.deepEqual(values, ['0123456789', 'c']);
+    assert.deepEqual(uncommitted, [[], []]);
+  });
+
+  story('commits an offset of a partition that it is not assigned', async ({ world, admin, start }) => {
+    await world.cluster.createTopic('other', [[1]]);
+    const { consumer } = await start(true);
+    await consumer.commitOffsets([{ topic: 'other', partition: 0, offset: '3' }]);
+    await consumer.disconnect();
+    assert.equal((await admin.fetchOffsets({ groupId, topics: ['other'] }))[0]?.partitions[0]?.offset, '3');
   });
 
   story(

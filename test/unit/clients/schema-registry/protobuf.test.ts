@@ -35,6 +35,26 @@ describe('the unknown fields of a Protobuf record', () => {
     assert.deepEqual(other.encode({ ...value, b: undefined, m: undefined }), other.encode({ id: 'a' }));
   });
 
+  test('are replaced by a value that is set only if they have the wire type of its field', () => {
+    const older = proto2('message A { optional string id = 1; }');
+    // Field 2 with each wire type.
+    const [varint, fixed, delimited, group] = ['1001', '1501000000', '1200', '1314'];
+    const { value } = older.decode<object>(record(`00${varint}${fixed}${delimited}${group}`));
+    for (const [field, f, kept] of [
+      ['optional int32 f = 2;', 5, [fixed, delimited, group]],
+      ['optional E f = 2;', 'X', [fixed, delimited, group]],
+      ['optional float f = 2;', 5, [varint, delimited, group]],
+      ['repeated int32 f = 2;', [5], [fixed, group]],
+      ['map<string, double> f = 2;', { k: 5 }, [varint, fixed, group]],
+      ['optional A f = 2;', {}, [varint, fixed, group]],
+      ['optional group F = 2 {}', {}, [varint, fixed, delimited]],
+    ] as const) {
+      const schema = proto2(`message A { optional string id = 1; ${field} } enum E { X = 5; }`);
+      const hex = (one: object) => schema.encode(one).toString('hex');
+      assert.equal(hex({ ...value, f }), hex({ f }) + kept.join(''), field);
+    }
+  });
+
   test('are dropped by a reader schema', () => {
     const { value } = newer.decode(bytes, { readerSchema: `syntax = "proto3"; ${OLD}` });
     assert.deepEqual(value, { id: 'a', b: [{ n: 1 }], m: { k: { n: 2 } } });

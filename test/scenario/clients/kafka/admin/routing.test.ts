@@ -4,6 +4,10 @@ import { Admin } from '../../../../../src/clients/kafka/admin/admin.ts';
 import { isKafkaError, KafkaError } from '../../../../../src/clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 import {
+  ListGroupsRequest,
+  ListGroupsResponse,
+} from '../../../../../src/wire/kafka/messages/16-list-groups.ts';
+import {
   CreateTopicsRequest,
   CreateTopicsResponse,
 } from '../../../../../src/wire/kafka/messages/19-create-topics.ts';
@@ -215,6 +219,25 @@ describe('the admin client reports', () => {
       assert.ok(isKafkaError(outcomes.get(2), 'CLUSTER_AUTHORIZATION_FAILED'));
       await assert.rejects(admin.listTransactions(), (error) =>
         isKafkaError(error, 'CLUSTER_AUTHORIZATION_FAILED'),
+      );
+    });
+  });
+
+  it('the groups of a broker that was loading them at first', async () => {
+    const brokers = new ScriptedBrokers();
+    let requests = 0;
+    brokers.on(ListGroupsRequest, ListGroupsResponse, (_, brokerId) => ({
+      throttleTimeMs: 0,
+      errorCode: brokerId === 2 && requests++ === 0 ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : 0,
+      groups:
+        brokerId === 2
+          ? [{ groupId: 'billing', protocolType: 'consumer', groupState: 'Empty', groupType: 'classic' }]
+          : [],
+    }));
+    await tell(brokers, async (admin) => {
+      assert.deepEqual(
+        (await admin.listGroups()).map(({ groupId }) => groupId),
+        ['billing'],
       );
     });
   });
