@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
-import { keyValueStore, topology } from '../../../src/streams/index.ts';
+import { MARKER_HEADER } from '../../../src/clients/kafka/common/replica-marker.ts';
+import { jsonSerde, stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
+import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { avroSerde, SchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
+import { ACL_AUTHORIZER } from '../../../src/kafka/config/authorizer-config.ts';
+import { keyValueStore, Streams, topic, topology } from '../../../src/streams/index.ts';
+import { ApiKey } from '../../../src/wire/kafka/apis.ts';
+import { MockSchemaRegistry } from '../../support/mock-schema-registry.ts';
 import { Application, committedRows, runToEnd, texts } from '../../support/streams/application.ts';
-import { type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
+import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
 import { StateDirectory } from '../../swarm/streams/state-directory.ts';
+// A simulation does not wait for modules to load.
+import '../../support/compiled-schema.ts';
 
 const EAGER = {
   'cleanup.policy': 'compact',
@@ -22,9 +30,9 @@ async function createRows(setup: OneBroker, configs: Record<string, string> = EA
 }
 
 /** Writes another key until the topic has no record of bob. */
-async function compactBobAway(setup: OneBroker, topic = 'rows'): Promise<void> {
+async function compactBobAway(setup: OneBroker, name = 'rows'): Promise<void> {
   do await send(setup, 'other', 'guest');
-  while ((await committedRows(setup, topic)).some(([key]) => key === 'bob'));
+  while ((await committedRows(setup, name)).some(([key]) => key === 'bob'));
 }
 
 function directoryOf({ cluster, env }: OneBroker) {
@@ -53,6 +61,91 @@ describe('a key whose tombstone was compacted while the application was stopped'
         ['bob', null],
       ]);
     });
+
+  withBroker('is the only one to be deleted from a table with many rows', async (setup) => {
+    const deleted: unknown[] = [];
+    const built = topology((from) => {
+      from
+        .table(texts('rows'), { name: 'rows' })
+        .toStream()
+        .forEach(({ key, value }) => void (value === null && deleted.push(key)));
+    });
+    await createRows(setup);
+    await setup.producer.sendMany(
+      Array.from({ length: 1100 }, (_, index) => ({ topic: 'rows', key: `${index}`, value: 'guest' })),
+    );
+    await runToEnd(setup, built, { instances: 1 });
+    await send(setup, 'bob', null);
+    await compactBobAway(setup);
+    await runToEnd(setup, built, { instances: 1 });
+    assert.deepEqual(deleted, ['bob']);
+  });
+
+  withBroker(
+    'is deleted from a table that stores Avro keys as JSON, beside records that are not rows',
+    async (setup) => {
+      const { cluster, env, admin, producer } = setup;
+      const { url } = await MockSchemaRegistry.start(cluster.sim.host('registry').env, { host: 'registry' });
+      const avro = avroSerde<string | null>(new SchemaRegistry(env, { url }), {
+        schema: '["null", "string"]',
+      });
+      const write = async (name: string | null, value: string | null) =>
+        producer.send({
+          topic: 'rows',
+          key: await avro.serializeAsync(name, { topic: 'rows', part: 'key', headers: [] }),
+          value,
+        });
+      const built = topology((from) => ({
+        rows: from.table(topic('rows', { key: avro, value: text }), { name: 'rows', key: jsonSerde() }),
+      }));
+      await admin.createTopics([{ name: 'rows', configs: EAGER }]);
+      for (const name of ['ada', 'bob', null]) await write(name, 'admin');
+      await producer.send({ topic: 'rows', key: 'marker', value: '', headers: { [MARKER_HEADER]: '1' } });
+      await runToEnd(setup, built, { instances: 1 });
+      await write('bob', null);
+      do await write('other', 'guest');
+      while ((await committedRows(setup, 'rows')).some(([key]) => `${key}`.endsWith('bob')));
+      const [app] = (await new Application(setup, built, { instances: 1 }).settle()).instances;
+      assert.deepEqual(
+        [...(app?.stores.rows.range() ?? [])].map(({ key }) => key),
+        ['ada', 'other'],
+      );
+    },
+  );
+
+  withBroker(
+    'is deleted after the default retention of a day if DescribeConfigs is denied',
+    async (setup) => {
+      const { admin, cluster } = setup;
+      const built = topology((from) => ({ rows: from.table(texts('rows'), { name: 'rows' }) }));
+      await createRows(setup);
+      const rows = {
+        resourceType: 'TOPIC',
+        resourceName: 'rows',
+        patternType: 'LITERAL',
+        principal: 'User:*',
+        host: '*',
+      } as const;
+      await admin.createAcls([
+        { ...rows, operation: 'ALL', permissionType: 'ALLOW' },
+        { ...rows, operation: 'DESCRIBE_CONFIGS', permissionType: 'DENY' },
+      ]);
+      await cluster.sim.advance(300);
+      await runToEnd(setup, built, { instances: 1 });
+      await send(setup, 'bob', null);
+      await compactBobAway(setup);
+      const clock = Object.assign(Object.create(setup.env.clock), {
+        nowMs: () => setup.env.clock.nowMs() + 86_400_000,
+      });
+      const nextDay = { ...setup, env: { ...setup.env, clock } };
+      const [app] = (await new Application(nextDay, built, { instances: 1 }).settle()).instances;
+      assert.deepEqual(
+        ['ada', 'bob'].map((key) => app?.stores.rows.get(key)),
+        ['admin', undefined],
+      );
+    },
+    { 'authorizer.class.name': ACL_AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' },
+  );
 
   withBroker('is deleted from a global table on disk', async (setup) => {
     const built = topology((from) => {
@@ -116,4 +209,115 @@ describe('a table keeps', () => {
       ['ada', 'bob', 'cy', 'dee'],
     );
   });
+
+  withBroker('a row whose key equals a deleted one with the defaults of a newer schema', async (setup) => {
+    const { cluster, env, admin } = setup;
+    const { url } = await MockSchemaRegistry.start(cluster.sim.host('registry').env, { host: 'registry' });
+    const avro = (schema?: object) => avroSerde<object>(new SchemaRegistry(env, { url }), { schema });
+    const older = { type: 'record', name: 'Key', fields: [{ name: 'name', type: 'string' }] };
+    const newer = { ...older, fields: [...older.fields, { name: 'shop', type: 'string', default: 'main' }] };
+    const write = async (schema: object, key: object, value: string | null) => {
+      await using writer = new Producer(env, { ...CONNECTION, keySerializer: avro(schema) });
+      await writer.send({ topic: 'rows', key, value });
+    };
+    const built = () =>
+      topology((from) => ({
+        rows: from.table(topic('rows', { key: avro(), value: text }), {
+          name: 'rows',
+          key: jsonSerde<object>(),
+        }),
+      }));
+    const kept = { name: 'bob', shop: 'main' };
+    await admin.createTopics([{ name: 'rows', configs: EAGER }]);
+    await write(older, { name: 'bob' }, 'admin');
+    await write(newer, kept, 'guest');
+    await runToEnd(setup, built(), { instances: 1 });
+    await write(older, { name: 'bob' }, null);
+    do await write(newer, { ...kept, name: 'other' }, 'guest');
+    while ((await committedRows(setup, 'rows')).some(([key]) => `${key}`.endsWith('bob')));
+    const { instances, warnings } = await new Application(setup, built(), { instances: 1 }).settle();
+    assert.equal(instances[0]?.stores.rows.get(kept), 'guest');
+    assert.match(warnings.join(), /may keep deleted keys.*does not preserve a stored key/);
+  });
+
+  withBroker('all its rows, with a warning, if a key of its topic cannot be read', async (setup) => {
+    const key = {
+      ...text,
+      deserialize(bytes: Buffer) {
+        if (`${bytes}` === 'other') throw new Error('not a name');
+        return `${bytes}`;
+      },
+    };
+    const built = topology((from) => ({
+      rows: from.table(topic('rows', { key, value: text }), { name: 'rows' }),
+    }));
+    const options = { instances: 1, deadLetterTopic: 'out' };
+    await createRows(setup);
+    await runToEnd(setup, built, options);
+    await send(setup, 'bob', null);
+    await compactBobAway(setup);
+    const { instances, warnings } = await new Application(setup, built, options).settle();
+    assert.deepEqual(
+      ['ada', 'bob'].map((name) => instances[0]?.stores.rows.get(name)),
+      ['admin', 'admin'],
+    );
+    assert.match(warnings.join(), /rows-0 may keep deleted keys.*not a name/);
+  });
 });
+
+withBroker(
+  'a stop ends the comparison of a table with its topic, and the next start repeats it',
+  async (setup) => {
+    const built = topology((from) => ({ rows: from.table(texts('rows'), { name: 'rows' }) }));
+    await createRows(setup);
+    await runToEnd(setup, built, { instances: 1 });
+    await send(setup, 'bob', null);
+    await compactBobAway(setup);
+    const { cluster, env } = setup;
+    const stopped = new Streams(env, built, { ...CONNECTION, applicationId: 'app' });
+    const running = stopped.run();
+    const hasLogged = (part: string) => cluster.sim.logLines.some((line) => line.text.includes(part));
+    const isComparing = () => hasLogged('comparing it with the topic');
+    cluster.interceptors.push((_, { apiKey }, next) =>
+      apiKey === ApiKey.ListOffsets && isComparing() ? new Promise(() => {}) : next(),
+    );
+    await cluster.until('the comparison has begun', async () => isComparing());
+    await Promise.all([stopped.stop(), running]);
+    assert.equal(hasLogged('may keep deleted keys'), false);
+    cluster.interceptors.pop();
+    const [app] = (await new Application(setup, built, { instances: 1 }).settle()).instances;
+    assert.deepEqual(
+      ['ada', 'bob'].map((key) => app?.stores.rows.get(key)),
+      ['admin', undefined],
+    );
+  },
+);
+
+withBroker(
+  'a store on disk is restored again if its changelog begins after its checkpoint',
+  async (setup) => {
+    const topicConfigs = { 'cleanup.policy': 'compact,delete' };
+    const store = keyValueStore({ name: 'logged', key: text, value: text, topicConfigs });
+    const built = topology((from) => {
+      from.stream(texts('rows')).process(
+        (context) =>
+          ({ key, value }) =>
+            context.store(store).put(`${key}`, value),
+        { stores: [store] },
+      );
+      return { store };
+    });
+    const onDisk = directoryOf(setup);
+    await createRows(setup, {});
+    await runToEnd(setup, built, onDisk());
+    await send(setup, 'bob', null);
+    await runToEnd(setup, built, { instances: 1 });
+    await setup.admin.deleteRecords([{ topic: 'app-logged-changelog', partition: 0, beforeOffset: -1 }]);
+    await send(setup, 'cy', 'guest');
+    const [app] = (await new Application(setup, built, onDisk()).settle()).instances;
+    assert.deepEqual(
+      ['bob', 'cy'].map((key) => app?.stores.store.get(key)),
+      [undefined, 'guest'],
+    );
+  },
+);

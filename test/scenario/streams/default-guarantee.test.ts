@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { pause } from '../../../src/base/pause.ts';
 import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { ACL_AUTHORIZER } from '../../../src/kafka/config/authorizer-config.ts';
 import { topology } from '../../../src/streams/index.ts';
 import {
   Application,
@@ -41,6 +43,47 @@ describe('exactly-once processing by default', () => {
     },
     { [setting]: '2' },
   );
+
+  withBroker(
+    'fails with both remedies if its transactional ids are denied',
+    async (setup) => {
+      await createTopics(setup);
+      await setup.admin.createAcls([
+        {
+          resourceType: 'TRANSACTIONAL_ID',
+          resourceName: 'app',
+          patternType: 'PREFIXED',
+          principal: 'User:*',
+          host: '*',
+          operation: 'WRITE',
+          permissionType: 'DENY',
+        },
+      ]);
+      await setup.cluster.sim.advance(300);
+      await runToFailure(
+        setup,
+        counting,
+        /Allow Write on the transactional ids.*or set exactlyOnce to false/,
+        { instances: 1 },
+      );
+    },
+    { 'authorizer.class.name': ACL_AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' },
+  );
+
+  withBroker('commits before the interval ends if the output of calls fills its memory', async (setup) => {
+    const { cluster, env, producer } = setup;
+    const growing = topology((from) =>
+      from
+        .stream(texts('in'))
+        .mapValuesAsync(() => pause(env.timers, 100).then(() => 'x'.repeat(500_000)))
+        .to(texts('out')),
+    );
+    await createTopics(setup);
+    await producer.sendMany(Array(10).fill({ topic: 'in', key: 'k', value: 'v' }));
+    const { instances } = new Application(setup, growing, { commitIntervalMs: 30_000, instances: 1 });
+    await cluster.sim.advance(5000);
+    assert.equal(instances[0]?.metrics().commits, 1);
+  });
 
   withBroker('accepts a commit interval above the usual transaction timeout', async (setup) => {
     await createTopics(setup);

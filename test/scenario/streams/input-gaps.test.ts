@@ -3,6 +3,7 @@ import { describe } from 'node:test';
 import { pause } from '../../../src/base/pause.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { Streams, topology, tumbling } from '../../../src/streams/index.ts';
+import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import {
   Application,
   committedRows,
@@ -46,6 +47,7 @@ describe('input that was deleted before it was processed', () => {
       await runToEnd(setup, copy);
       for (const value of ['b', 'c']) await sendToEach(value);
       for (const partition of [0, 2]) await deleteBefore(setup, 2, partition);
+      await deleteBefore(setup, 1, 1);
       await runToFailure(setup, copy, /records were deleted before/);
       await runPrintedCommand(setup, await runToFailure(setup, copy, /--topic in:0,2 --to earliest/));
       await runToEnd(setup, copy);
@@ -74,6 +76,56 @@ describe('input that was deleted before it was processed', () => {
     await runToEnd(setup, finalCounts);
     assert.deepEqual(await values(setup), ['0', '10']);
   });
+
+  withBroker(
+    'stops a task that meets the gap in its second input while it restores a store',
+    async (setup) => {
+      const { admin, cluster, env } = setup;
+      const counting = topology((from) => ({
+        counts: from
+          .stream(texts('first'))
+          .merge(from.stream(texts('in')))
+          .groupByKey()
+          .count(),
+      }));
+      await createTopics(setup);
+      await admin.createTopics([{ name: 'first' }]);
+      await send(setup, 'a');
+      await runToEnd(setup, counting, { instances: 1 });
+      for (const value of ['b', 'c']) await send(setup, value);
+      await deleteBefore(setup, 2);
+      cluster.interceptors.push(async (request, { apiKey }, next) => {
+        const { topics } = request as { topics: { name: string }[] };
+        if (apiKey === ApiKey.ListOffsets && topics[0]?.name.endsWith('changelog'))
+          await pause(env.timers, 1000);
+        return next();
+      });
+      await runToFailure(setup, counting, /--topic in:0 --to earliest/, { instances: 1 });
+    },
+  );
+
+  withBroker(
+    'is not skipped by a stop while the leader does not tell the start of its log',
+    async (setup) => {
+      const { cluster } = setup;
+      await createTopics(setup);
+      await send(setup, 'a');
+      await runToEnd(setup, copy, { instances: 1 });
+      for (const value of ['b', 'c']) await send(setup, value);
+      await deleteBefore(setup, 2);
+      cluster.interceptors.push((request, { apiKey }, next) => {
+        const { topics } = request as { topics: { name: string }[] };
+        return apiKey === ApiKey.ListOffsets && topics[0]?.name === 'in' ? new Promise(() => {}) : next();
+      });
+      const { instances, warnings, errors } = new Application(setup, copy, { instances: 1 });
+      while (!warnings.join().includes('returning to the last commit')) await cluster.sim.advance(10);
+      await instances[0]?.stop();
+      assert.deepEqual(errors, []);
+      cluster.interceptors.pop();
+      await runToFailure(setup, copy, /--topic in:0 --to earliest/, { instances: 1 });
+      assert.deepEqual(await values(setup), ['a']);
+    },
+  );
 
   withBroker('does not advise the start of a log that has become shorter', async (setup) => {
     await createTopics(setup);
@@ -163,5 +215,28 @@ describe('no stop follows from', () => {
     await cluster.sim.advance(2000);
     assert.deepEqual(await paused.finish(), []);
     assert.deepEqual(await values(setup), ['a', 'b', 'c']);
+  });
+
+  withBroker('a position before the offset that the group has committed meanwhile', async (setup) => {
+    const { cluster, env } = setup;
+    await createTopics(setup);
+    await send(setup, 'a');
+    const host = cluster.sim.host('paused');
+    const paused = await new Application({ ...setup, env: host.env }, copy, { instances: 1 }).settle();
+    await cluster.sim.advance(500);
+    const resume = host.suspend();
+    await cluster.sim.advance(500);
+    for (const value of ['b', 'c']) await send(setup, value);
+    const other = new Producer(env, { ...CONNECTION, transactionalId: 'other' });
+    await other.initTransactions();
+    await other.transaction(() =>
+      other.sendOffsetsToTransaction([{ topic: 'in', partition: 0, offset: 3 }], { groupId: 'app' }),
+    );
+    await deleteBefore(setup, 3);
+    await send(setup, 'd');
+    resume();
+    await cluster.sim.advance(2000);
+    assert.deepEqual(await paused.finish(), []);
+    assert.deepEqual(await values(setup), ['a', 'd']);
   });
 });

@@ -74,6 +74,17 @@ describe('a key in two partitions', () => {
       assert.deepEqual(new Set(await lastValues(setup)), new Set(['1']));
     });
 
+  withBroker('is not mistaken for two keys with the same hash', async (setup) => {
+    const keys = ['user 436542794', 'user 512256353'];
+    assert.equal(new Set(keys.map((key) => partitionOfKey(Buffer.from(key), 2 ** 31))).size, 1);
+    await createTopics(setup);
+    await setup.producer.sendMany(
+      keys.map((key, partition) => ({ topic: 'in', key, value: 'v', partition })),
+    );
+    await runToEnd(setup, counting(), { instances: 1 });
+    assert.deepEqual(await lastValues(setup), ['1', '1']);
+  });
+
   withBroker('does not stop a topology without stores', async (setup) => {
     await createTopics(setup);
     await setup.producer.sendMany(heartbeats);
@@ -135,4 +146,21 @@ describe('an input with another partitioner', () => {
     for (const key of KEYS)
       assert.equal(instances.find((app) => app.ownerOf('counts', key).isLocal)?.stores.counts.get(key), 1n);
   });
+
+  withBroker(
+    'for one key has known owners for the other keys, and for all on one instance',
+    async (setup) => {
+      await createTopics(setup);
+      await send(setup, 'in', (key, index) =>
+        index === 0 ? otherPartition(key, index) : defaultPartition(key),
+      );
+      const alone = await new Application(setup, counting(), { instances: 1 }).settle();
+      const [app] = alone.instances;
+      assert.equal(app?.ownerOf('counts', 'key 0').isLocal, true);
+      await new Application(setup, counting(), { instances: 1 }).settle();
+      await alone.settle();
+      assert.throws(() => app?.ownerOf('counts', 'key 0'), /in was not written with the default partitioner/);
+      assert.equal(app?.ownerOf('counts', 'key 1').partition, defaultPartition('key 1'));
+    },
+  );
 });

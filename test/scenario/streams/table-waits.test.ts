@@ -3,6 +3,8 @@ import { describe } from 'node:test';
 import { stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { type Sources, type Table, topology } from '../../../src/streams/index.ts';
+import { ApiKey } from '../../../src/wire/kafka/apis.ts';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { Application, committedRows, runToEnd, texts } from '../../support/streams/application.ts';
 import { CONNECTION, type OneBroker, withBroker } from '../../support/streams/one-broker.ts';
 
@@ -49,6 +51,22 @@ describe('a stream record on two instances', () => {
         assert.match(application.warnings.join(), /a table join of task \S+ has waited 30000 ms .*rows/);
       },
     );
+
+  withBroker('does not wait for a table that is made from its own topic', async (setup) => {
+    await createTopics(setup);
+    const built = topology((from) => {
+      const stream = from.stream(texts('in'));
+      stream.leftJoin(stream.toTable(), (value) => value).to(texts('out'));
+    });
+    await send(setup.producer, 'in');
+    const open = new Producer(setup.env, { ...CONNECTION, transactionalId: 'import' });
+    await open.initTransactions();
+    open.beginTransaction();
+    await send(open, 'in');
+    new Application(setup, built);
+    await setup.cluster.sim.advance(3000);
+    assert.equal((await values(setup)).length, KEYS.length);
+  });
 
   withBroker('does not wait for a table that its own task feeds', async (setup) => {
     await createTopics(setup);
@@ -123,4 +141,67 @@ describe('a stream record on two instances', () => {
       assert.equal((await values(setup)).length, KEYS.length);
     },
   );
+});
+
+describe('a stream record that waits for a repartitioned table', () => {
+  const built = topology((from) =>
+    from
+      .stream(texts('in'))
+      .leftJoin(from.stream(texts('rows')).repartition().toTable(), (_, row) => row ?? 'none')
+      .to(texts('out')),
+  );
+
+  /** Calls `meanwhile` while an open transaction hides the rows. */
+  async function whileWaiting(setup: OneBroker, instances: number, meanwhile: () => Promise<unknown>) {
+    const { cluster, env, producer } = setup;
+    await createTopics(setup);
+    const application = await new Application(setup, built, { instances }).settle();
+    const open = new Producer(env, { ...CONNECTION, transactionalId: 'import' });
+    await open.initTransactions();
+    await open.transaction(async () => {
+      await send(open, 'rows');
+      await cluster.sim.advance(10);
+      await send(producer, 'in');
+      await cluster.sim.advance(500);
+      await meanwhile();
+    });
+    return application;
+  }
+
+  /** Responds to the requests for committed offsets with this error for a while. */
+  async function failLookups({ cluster }: OneBroker, errorCode: number): Promise<void> {
+    cluster.interceptors.push((_, { apiKey }, next) =>
+      apiKey === ApiKey.OffsetFetch
+        ? { throttleTimeMs: 0, groups: [{ groupId: 'app', topics: [], errorCode }] }
+        : next(),
+    );
+    await cluster.sim.advance(4000);
+    cluster.interceptors.pop();
+  }
+
+  withBroker('finds its row after its task has moved to another instance', async (setup) => {
+    const first = await whileWaiting(setup, 1, () => {
+      new Application(setup, built, { instances: 1 });
+      return setup.cluster.sim.advance(3000);
+    });
+    await setup.cluster.sim.advance(1000);
+    assert.deepEqual(first.errors, []);
+    assert.deepEqual(await values(setup), Array(KEYS.length).fill('rows'));
+  });
+
+  withBroker('finds its row after the coordinator was unavailable', async (setup) => {
+    const application = await whileWaiting(setup, 2, () =>
+      failLookups(setup, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS),
+    );
+    assert.deepEqual(await application.finish(), []);
+    assert.deepEqual(await values(setup), Array(KEYS.length).fill('rows'));
+  });
+
+  withBroker('stops the application if the offsets of the group may not be read', async (setup) => {
+    const { errors } = await whileWaiting(setup, 2, () =>
+      failLookups(setup, ErrorCode.GROUP_AUTHORIZATION_FAILED),
+    );
+    assert.match(errors.join(), /authoriz/i);
+    assert.deepEqual(await values(setup), []);
+  });
 });
