@@ -131,6 +131,15 @@ export class MissedDeletions {
     const storedBytes = (key: unknown): Uint8Array =>
       keySerde.serialize(key, { topic: context.topic, part: 'key' });
     const decode = decoderOf(source.key, topic, 'key');
+    const topicBytes = async (key: unknown): Promise<Buffer> => {
+      const bytes = Buffer.from(
+        topicSerde.sourceKey?.(key) ?? topicSerde.serialize(key, { topic, part: 'key' }),
+      );
+      // A schema that adds defaults to the key would make the tombstone delete another row.
+      if (!Buffer.from(storedBytes(await decode(bytes, { headers: NO_HEADERS }))).equals(storedBytes(key)))
+        throw new Error("the topic's key serde does not preserve a stored key");
+      return bytes;
+    };
     const hashes = new KeyHashes();
     let failure: unknown;
     const read = async (records: readonly InputRecord[]): Promise<void> => {
@@ -164,11 +173,7 @@ export class MissedDeletions {
     for (const { key } of (store as unknown as TimestampedStore<unknown, unknown>).range()) {
       const bytes = storedBytes(key);
       if (!isInTopic(bytes))
-        missing.push(
-          Buffer.from(
-            isSameKeySerde(keySerde, topicSerde) ? bytes : topicSerde.serialize(key, { topic, part: 'key' }),
-          ),
-        );
+        missing.push(isSameKeySerde(keySerde, topicSerde) ? Buffer.from(bytes) : await topicBytes(key));
       if (++rows % ROWS_PER_TURN === 0) await new Promise<void>((resolve) => this.env.timers.soon(resolve));
       if (this.isStopped) break;
     }
