@@ -32,7 +32,7 @@ function withWorker(
       host: 'worker',
       port: 0,
       idleTimeoutMs: 60_000,
-      answer({ method, path }) {
+      async answer({ method, path }) {
         requests.push(`${method} ${path}`);
         const found = responses[path] ?? 404;
         const body = typeof found === 'string' ? found : JSON.stringify(found);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { pause } from '../../../src/base/pause.ts';
 import { MARKER_HEADER } from '../../../src/clients/kafka/common/replica-marker.ts';
 import { jsonSerde, stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
@@ -147,22 +148,32 @@ describe('a key whose tombstone was compacted while the application was stopped'
     { 'authorizer.class.name': ACL_AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' },
   );
 
-  withBroker('is deleted from a global table on disk', async (setup) => {
-    const built = topology((from) => {
-      from.stream(texts('out')).forEach(() => {});
-      return { rows: from.globalTable(texts('rows'), { name: 'rows' }) };
-    });
-    const onDisk = directoryOf(setup);
-    await createRows(setup);
-    await runToEnd(setup, built, onDisk());
-    await send(setup, 'bob', null);
-    await compactBobAway(setup);
-    const [app] = (await new Application(setup, built, onDisk()).settle()).instances;
-    assert.deepEqual(
-      ['ada', 'bob'].map((key) => app?.stores.rows.get(key)),
-      ['admin', undefined],
+  for (const delayMs of [0, 4000])
+    withBroker(
+      `is deleted from a global table on disk whose leader responds after ${delayMs} ms`,
+      async (setup) => {
+        const built = topology((from) => {
+          from.stream(texts('out')).forEach(() => {});
+          return { rows: from.globalTable(texts('rows'), { name: 'rows' }) };
+        });
+        const onDisk = directoryOf(setup);
+        await createRows(setup);
+        await runToEnd(setup, built, onDisk());
+        await send(setup, 'bob', null);
+        await compactBobAway(setup);
+        const responding = pause(setup.env.timers, delayMs);
+        setup.cluster.interceptors.push(async (request, { apiKey }, next) => {
+          const { topics } = request as { topics: { name: string }[] };
+          if (apiKey === ApiKey.ListOffsets && topics[0]?.name === 'rows') await responding;
+          return next();
+        });
+        const [app] = (await new Application(setup, built, onDisk()).settle()).instances;
+        assert.deepEqual(
+          ['ada', 'bob'].map((key) => app?.stores.rows.get(key)),
+          ['admin', undefined],
+        );
+      },
     );
-  });
 
   withBroker('is deleted from a store on disk, and a store without a changelog is kept', async (setup) => {
     const stores = {

@@ -79,10 +79,15 @@ describe('exactly-once processing by default', () => {
         .to(texts('out')),
     );
     await createTopics(setup);
-    await producer.sendMany(Array(10).fill({ topic: 'in', key: 'k', value: 'v' }));
-    const { instances } = new Application(setup, growing, { commitIntervalMs: 30_000, instances: 1 });
-    await cluster.sim.advance(5000);
-    assert.equal(instances[0]?.metrics().commits, 1);
+    const application = new Application(setup, growing, { commitIntervalMs: 30_000, instances: 1 });
+    const commits = () => application.instances[0]?.metrics().commits ?? 0;
+    const afterSending = async (count: number) => {
+      await producer.sendMany(Array(count).fill({ topic: 'in', key: 'k', value: 'v' }));
+      await cluster.sim.advance(3000);
+      return commits();
+    };
+    const first = await afterSending(1);
+    assert.deepEqual([await afterSending(1), await afterSending(9)], [first, first + 1]);
   });
 
   withBroker('accepts a commit interval above the usual transaction timeout', async (setup) => {

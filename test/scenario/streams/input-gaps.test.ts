@@ -30,6 +30,15 @@ const deleteBefore = ({ admin }: OneBroker, beforeOffset: number, partition = 0)
 const values = async (setup: OneBroker) =>
   (await committedRows(setup, 'out')).map(([, value]) => value).sort();
 
+/** Copies a, and deletes b before it is processed. */
+async function createGap(setup: OneBroker): Promise<void> {
+  await createTopics(setup);
+  await send(setup, 'a');
+  await runToEnd(setup, copy, { instances: 1 });
+  for (const value of ['b', 'c']) await send(setup, value);
+  await deleteBefore(setup, 2);
+}
+
 async function runPrintedCommand({ env }: OneBroker, message: string): Promise<void> {
   const [, topic = '', to = ''] =
     /"streamkeeper group reset app --topic (\S+) --to (\w+)"/.exec(message) ?? [];
@@ -108,11 +117,7 @@ describe('input that was deleted before it was processed', () => {
     'is not skipped by a stop while the leader does not tell the start of its log',
     async (setup) => {
       const { cluster } = setup;
-      await createTopics(setup);
-      await send(setup, 'a');
-      await runToEnd(setup, copy, { instances: 1 });
-      for (const value of ['b', 'c']) await send(setup, value);
-      await deleteBefore(setup, 2);
+      await createGap(setup);
       cluster.interceptors.push((request, { apiKey }, next) => {
         const { topics } = request as { topics: { name: string }[] };
         return apiKey === ApiKey.ListOffsets && topics[0]?.name === 'in' ? new Promise(() => {}) : next();
@@ -126,6 +131,45 @@ describe('input that was deleted before it was processed', () => {
       assert.deepEqual(await values(setup), ['a']);
     },
   );
+
+  withBroker('stops a task that meets the gap before a new input has its position', async (setup) => {
+    const { admin, cluster, env } = setup;
+    const merging = topology((from) =>
+      from
+        .stream(texts('in'))
+        .merge(from.stream(texts('new')))
+        .to(texts('out')),
+    );
+    await createGap(setup);
+    await admin.createTopics([{ name: 'new' }]);
+    cluster.interceptors.push(async (request, { apiKey }, next) => {
+      const { topics } = request as { topics: { name: string }[] };
+      if (apiKey === ApiKey.ListOffsets && topics[0]?.name === 'new') await pause(env.timers, 500);
+      return next();
+    });
+    await runToFailure(setup, merging, /--topic in:0 --to earliest/, { instances: 1 });
+  });
+
+  withBroker('is not skipped by a stop during the commit in which the gap is found', async (setup) => {
+    const { cluster, env } = setup;
+    await createTopics(setup);
+    const [app] = (await new Application(setup, copy, { instances: 1 }).settle()).instances;
+    let isCommitting = false;
+    cluster.interceptors.push(async (_, { apiKey }, next) => {
+      isCommitting ||= apiKey === ApiKey.EndTxn;
+      if (apiKey === ApiKey.EndTxn) await pause(env.timers, 3000);
+      if (apiKey === ApiKey.Fetch && isCommitting) await pause(env.timers, 1000);
+      return next();
+    });
+    await send(setup, 'a');
+    await cluster.sim.advance(500);
+    for (const value of ['b', 'c']) await send(setup, value);
+    await deleteBefore(setup, 2);
+    await cluster.sim.advance(2000);
+    cluster.interceptors.pop();
+    await app?.stop();
+    await runToFailure(setup, copy, /--topic in:0 --to earliest/, { instances: 1 });
+  });
 
   withBroker('does not advise the start of a log that has become shorter', async (setup) => {
     await createTopics(setup);

@@ -245,7 +245,7 @@ describe('a mistake is refused at the call', () => {
   story('in the arguments of subscribe', async (world) => {
     await using consumer = world.member();
     assert.throws(() => consumer.subscribe('in', 'out' as never), /subscribe\(\['in', 'out'\]\)/);
-    assert.doesNotThrow(() => ['in'].forEach(consumer.subscribe, consumer));
+    assert.doesNotThrow(() => ['in'].forEach(consumer.subscribe as never, consumer));
   });
 
   story('in an admin call that changes the cluster', async (_world, admin) => {
