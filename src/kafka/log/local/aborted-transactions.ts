@@ -1,9 +1,16 @@
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { type FileComputation, readAt } from '../common/file-io.ts';
+import { scanHeaders } from '../segment/batch-scan.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import { unlessDamaged } from '../segment/segment-damage.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
+
+/** Small transactions are close together, and reading their batches one by one would take far longer than the fetch. */
+const READ_AHEAD_BYTES = 32 * 1024;
+const MAX_KEPT_HEADERS = 10_000;
+
+type Header = Pick<RecordBatch, 'producerId' | 'isControl'>;
 
 /** The aborted transactions that overlap [startOffset, upperBound). */
 export function collectAborted(
@@ -28,6 +35,7 @@ export function* verifyAborted(
   startOffset: number,
   upperBound: number,
 ): FileComputation<void> {
+  const headers = new Map<number, Header>();
   for (let segment = segments.floor(startOffset); segment !== undefined; segment = segments.after(segment)) {
     const { transactionIndex, cuts } = segment;
     for (const { producerId, firstOffset, lastOffset } of transactionIndex.unverified(
@@ -35,11 +43,14 @@ export function* verifyAborted(
       upperBound,
     )) {
       for (const offset of [firstOffset, lastOffset]) {
-        const batch = yield* unlessDamaged(intactBatchWith(segments.floor(offset), offset));
+        const matches = (header: Header | undefined): boolean =>
+          header?.producerId === producerId && header.isControl === (offset === lastOffset);
+        // Only a difference needs the batch's checksum, to tell whether the index or the batch is damaged.
+        if (matches(headers.get(offset))) continue;
+        const batch = yield* unlessDamaged(intactBatchWith(segments.floor(offset), offset, headers));
         segments.checkPresent(segment);
         // Retention, compaction or damage may have left nothing to compare with.
-        if (batch === undefined) continue;
-        if (batch.producerId === producerId && batch.isControl === (offset === lastOffset)) continue;
+        if (batch === undefined || matches(batch)) continue;
         const reason = `its transaction index does not match the batch at offset ${offset}`;
         throw segment.failedRead(cuts, lastOffset, reason);
       }
@@ -48,12 +59,23 @@ export function* verifyAborted(
   }
 }
 
+/** Also adds the headers that follow the batch to `headers`, by their base offsets. */
 function* intactBatchWith(
   segment: LogSegment | undefined,
   offset: number,
+  headers: Map<number, Header>,
 ): FileComputation<RecordBatch | undefined> {
   const place = segment && (yield* segment.locate(offset));
   if (segment === undefined || place === undefined) return undefined;
   const batch = batchAt(yield* readAt(segment.records, place.position, place.bytes), 0);
-  return batch?.isValid() === true && batch.baseOffset <= offset ? batch : undefined;
+  if (batch?.isValid() !== true || batch.baseOffset > offset) return undefined;
+  if (headers.size > MAX_KEPT_HEADERS) headers.clear();
+  const rest = { from: place.position + place.bytes, to: segment.sizeBytes };
+  yield* unlessDamaged(
+    scanHeaders(segment.records, rest, ({ baseOffset, sizeInBytes, producerId, isControl }, position) => {
+      headers.set(baseOffset, { producerId, isControl });
+      return position + sizeInBytes < place.position + READ_AHEAD_BYTES;
+    }),
+  );
+  return batch;
 }

@@ -192,6 +192,22 @@ describe('a transaction index', () => {
     }
   });
 
+  it('is compared with the log in few reads, up to the last of many small transactions', async (t) => {
+    const count = 500;
+    const { pathOf, flip, load } = await storedLog((log) => {
+      for (const producerId of range(0, count).map(BigInt)) {
+        log.appendAsLeader(testBatch({ producerId, baseSequence: 0, transactional: true }), 0);
+        log.appendAsLeader(endMarker('ABORT', producerId), 0, 'coordinator');
+      }
+    });
+    flip(pathOf('.txnindex'), 34 * (count - 1) + 9);
+    const { log } = await load();
+    const reads = t.mock.method(log.cleanable.segments.active.records, 'readAsync');
+    assert.equal(await abortedIn(log), 'CORRUPT_MESSAGE');
+    assert.equal(log.damage?.firstOffset, 2 * count - 1);
+    assert.ok(reads.mock.callCount() > 0 && reads.mock.callCount() < count / 10);
+  });
+
   it('that is damaged stops the cleaner, and is rebuilt after the offset index is deleted', async () => {
     const fill = (log: UnifiedLog): void => {
       transactions(log);
