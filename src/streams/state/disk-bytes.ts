@@ -73,6 +73,10 @@ export class DiskBytes implements ByteStore {
     }
   }
 
+  lowestKeys(count: number): Buffer[] {
+    return this.#scan('', undefined, false, count).map(([key]) => Buffer.from(key, 'latin1'));
+  }
+
   /** The pending writes for the database, and a function that forgets them once they are stored. */
   prepareCommit(): { writes: Iterable<readonly [Buffer, Buffer | null]>; done(): void } {
     const pending = this.#pending;

@@ -39,4 +39,19 @@ export class MemoryBytes implements ByteStore {
       key = reverse ? map.lower(key) : map.higher(key);
     }
   }
+
+  lowestKeys(count: number): Buffer[] {
+    let lowest: string[] = [];
+    let limit: string | undefined;
+    for (const key of this.#map.values.keys()) {
+      if (limit !== undefined && key > limit) continue;
+      if (lowest.push(key) < 2 * count) continue;
+      lowest = lowest.sort().slice(0, count);
+      limit = lowest.at(-1);
+    }
+    return lowest
+      .sort()
+      .slice(0, count)
+      .map((key) => Buffer.from(key, 'latin1'));
+  }
 }

@@ -31,5 +31,12 @@ export function undoableBytes(bytes: ByteStore, scope: Scope): ByteStore {
         scope.fail(error);
       }
     },
+    lowestKeys(count) {
+      try {
+        return bytes.lowestKeys(count);
+      } catch (error) {
+        return scope.fail(error);
+      }
+    },
   };
 }

@@ -29,6 +29,7 @@ describe('a store on disk', () => {
     put(bytes, 'f', 'F');
     put(bytes, 'ff', '+');
     assert.deepEqual([valuesOf(bytes), valuesOf(bytes, true)], ['deF+ghi', 'ihg+Fed']);
+    assert.deepEqual(bytes.lowestKeys(4).map(String), ['d', 'e', 'f', 'ff']);
   });
 
   it('finds a key that is written among the deleted first keys', async () => {

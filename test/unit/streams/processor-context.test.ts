@@ -39,7 +39,12 @@ function processing(
 }
 
 describe('a task that skips records', () => {
-  const broken = { get: () => undefined, put: () => raise(), range: () => raise() };
+  const broken = {
+    get: () => undefined,
+    put: () => raise(),
+    range: () => raise(),
+    lowestKeys: () => raise(),
+  };
   const failures: [string, (context: ProcessorContext) => unknown, RegExp, Partial<TaskOptions>?][] = [
     ['a store that is not connected', (context) => context.store({ ...STORE, name: 't' }), /not connected/],
     ['an unknown child', (context) => context.forward(result('v'), 'other'), /no child named other/],

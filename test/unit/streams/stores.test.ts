@@ -30,6 +30,8 @@ describe('stores in memory', () => {
       if (n % 1999 !== 300 && n !== 5999) continue;
       const keys = (reverse: boolean) =>
         [...bytes.range(undefined, undefined, reverse)].map(({ key }) => `${key}`);
+      for (const count of [1, 256, 5000])
+        assert.deepEqual(bytes.lowestKeys(count).map(String), [...model].sort().slice(0, count));
       assert.deepEqual(keys(false), [...model].sort());
       assert.deepEqual(keys(true), [...model].sort().reverse());
     }
