@@ -138,4 +138,25 @@ describe('commands about share groups and groups of the consumer protocol', { ti
     assert.match(dumped, /key: \{"type":"11","data":\{"groupId":"later"/);
     assert.doesNotMatch(dumped, /skipping/);
   });
+
+  it('the console share consumer prints the records, and warns of auto.offset.reset', async () => {
+    const consume = (line: string) =>
+      tool('kafka-console-share-consumer', `--topic jobs --max-messages 3 ${line}`);
+    const printed = ['a', 'b', 'c', 'Processed a total of 3 messages'];
+    assert.deepEqual(await consume('--group printers'), printed);
+    const lines = await consume('--group others --command-property auto.offset.reset=latest');
+    assert.match(
+      lines.splice(3, 1).join(),
+      /WARN auto\.offset\.reset is ignored.*share\.auto\.offset\.reset/,
+    );
+    assert.deepEqual(lines, printed);
+  });
+
+  it('the share consumer performance test counts the records', async () => {
+    const lines = await tool('kafka-share-consumer-perf-test', '--topic jobs --num-records 3 --hide-header');
+    assert.deepEqual(
+      lines.map((line) => line.split(', ')[5]),
+      ['3'],
+    );
+  });
 });
