@@ -229,7 +229,7 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
     ],
     simulation: {
       system: 'kafka-cluster',
-      seed: 63,
+      seed: 2,
       steps: 300,
       invariant: 'every acknowledged record or an error',
     },
