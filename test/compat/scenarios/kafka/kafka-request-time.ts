@@ -31,7 +31,8 @@ async function run(context: Context): Promise<string> {
         partitionIndex,
         brokerIds: [id],
       })),
-      configs: [],
+      // Apache's default. The client's clock would include the wait for a sync, which is not request time.
+      configs: [{ name: 'flush.messages', value: '9223372036854775807' }],
     }));
     await setQuota(admin, { 'client-id': 'packer' }, 'request_percentage', PERCENT);
     await until('the topics are made', async () => {
