@@ -10,6 +10,7 @@ import { NodeNet } from '../../../src/env/node/node-net.ts';
 import { createPostgresSocket } from '../../../src/env/node/postgres-driver.ts';
 import { unfakedTime } from '../../../src/env/node/unfaked-time.ts';
 import { VirtualTime } from '../../support/virtual-time.ts';
+import { withPlatform } from '../../support/with-platform.ts';
 
 type Done = (error: Error | null, addresses?: dns.LookupAddress[]) => void;
 
@@ -97,17 +98,13 @@ it('a connection fails with the error code of its lookup', async (t) => {
 });
 
 it('a lookup asks only for the configured address families, except on Windows', async (t) => {
-  const { platform } = process;
-  t.after(() => Object.defineProperty(process, 'platform', { value: platform }));
   const hints: unknown[] = [];
   t.mock.method(dns, 'lookup', (_name: string, options: dns.LookupOptions, done: Done) => {
     hints.push(options.hints);
     done(null, []);
   });
-  for (const value of ['linux', 'win32']) {
-    Object.defineProperty(process, 'platform', { value });
-    await lookUp({ host: 'hints.invalid' });
-  }
+  for (const platform of ['linux', 'win32'] as const)
+    await withPlatform(platform, () => lookUp({ host: 'hints.invalid' }));
   assert.deepEqual(hints, [dns.ADDRCONFIG, 0]);
 });
 

@@ -4,6 +4,7 @@ import { it } from 'node:test';
 import { NodeDisk } from '../../../src/env/node/node-disk.ts';
 import { restrictToOwner } from '../../../src/env/node/windows-permissions.ts';
 import { recordingEnv } from '../../support/kafka/log-bed.ts';
+import { withPlatform } from '../../support/with-platform.ts';
 
 it('replaces the inherited permissions of a Windows directory, whose path stays one argument', () => {
   const calls: string[][] = [];
@@ -27,13 +28,12 @@ it('reports why a Windows directory cannot be restricted', () => {
 
 it('warns once of a Windows directory that cannot be restricted, and not of the directories in it', {
   skip: process.platform === 'win32' && 'needs a system without icacls',
-}, (t) => {
+}, async () => {
   const { log, logged } = recordingEnv();
   const disk = new NodeDisk(log);
-  const { platform } = process;
-  t.after(() => Object.defineProperty(process, 'platform', { value: platform }));
-  Object.defineProperty(process, 'platform', { value: 'win32' });
-  for (const path of ['/security', '/security/users', '/security-2']) disk.setPermissions(path, 0o700);
+  await withPlatform('win32', () => {
+    for (const path of ['/security', '/security/users', '/security-2']) disk.setPermissions(path, 0o700);
+  });
   assert.deepEqual(
     logged.warn.map((line) => line.match(/able to read (.*): use/)?.[1]),
     ['/security', '/security-2'],
