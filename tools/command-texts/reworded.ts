@@ -86,6 +86,10 @@ const REWORDED: readonly (readonly [apache: string, ours: string])[] = [
     'Nothing to alter: use --add-config, --add-config-file or --delete-config',
   ],
   ['An entity name must…type', 'Each --entity-type needs its own --entity-name or --entity-default'],
+  [
+    'entity config: all configs to be…"key=val".',
+    'entity config: write each setting as KEY=VALUE, and a list as KEY=[A,B].',
+  ],
   ['all configs to be…"key=val".', 'write each setting as KEY=VALUE.'],
   [
     'The configuration message.format.version=% is…4.0.',
