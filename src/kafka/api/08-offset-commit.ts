@@ -48,8 +48,10 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
       const commit: CommitAll =
         apiVersion === 0
           ? (offsets) => Promise.all(offsets.map((each) => commitToZooKeeper(api, request.groupId, each)))
-          : (offsets) =>
-              api.coordinator.commitOffsets({
+          : (offsets) => {
+              // The coordinator appends the offsets, or refuses them, before this call returns.
+              context.connection.isCommitAppended = true;
+              return api.coordinator.commitOffsets({
                 groupId: request.groupId,
                 memberId: request.memberId,
                 groupInstanceId: request.groupInstanceId,
@@ -59,6 +61,7 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
                 knowsEpochs: apiVersion >= EPOCHS_VERSION,
                 reportsMissingGroup: api.reportsMissingGroups === true && apiVersion >= EPOCHS_VERSION,
               });
+            };
       const image = api.image();
       const { known, unknown } =
         apiVersion >= TOPIC_ID_VERSION

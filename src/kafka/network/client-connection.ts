@@ -11,6 +11,7 @@ import { FrameSplitter } from '../../wire/kafka/frame.ts';
 import { readRequestHeader } from '../../wire/kafka/headers.ts';
 import { ProduceRequest } from '../../wire/kafka/messages/00-produce.ts';
 import { type ConnectionInfo, closeConnection, noResponse } from '../api/common/handler.ts';
+import { PIPELINE_ALLOWANCE, type PipelineBudget } from './pipeline-budget.ts';
 import { type ProduceBudget, ProduceUsage } from './produce-budget.ts';
 import type { RequestBudget } from './request-budget.ts';
 import { type RequestCounts, RequestTrace } from './request-counts.ts';
@@ -27,8 +28,8 @@ const MAX_WAITING_REQUESTS = 64;
 const MAX_WAITING_BYTES = 1024 * 1024;
 /** Bytes buffered for a client that is not admitted yet. It usually sends one request and waits. */
 const MAX_EARLY_BYTES = 64 * 1024;
-/** Maximum number of Produce requests per connection that wait for replication at once. */
-const MAX_IN_FLIGHT_PRODUCES = 64;
+/** A larger OffsetCommit request waits for those before it, because commits keep their content in memory. */
+const MAX_PIPELINED_COMMIT_BYTES = MAX_WAITING_BYTES / PIPELINE_ALLOWANCE;
 
 /** A client connection as seen by the socket server. */
 export interface Client {
@@ -49,6 +50,7 @@ export interface ClientConnectionOptions {
   readonly maxRequestBytes: number;
   readonly requests: RequestBudget;
   readonly produces: ProduceBudget;
+  readonly pipelines: PipelineBudget;
   readonly answers: ResponseMemoryPool;
   readonly refusals: RefusalLog;
   readonly counts?: RequestCounts | undefined;
@@ -62,13 +64,15 @@ interface ResponseSlot {
   readonly isProduce: boolean;
   /** What the request still counts toward the memory budgets. */
   heldBytes: number;
+  /** What it counts toward the {@link PipelineBudget}. */
+  pipelinedBytes: number;
 }
 
 /**
  * One client connection. Requests are handled one at a time and in order, as Apache does by muting a channel
  * until the response is sent. Responses that are ready immediately go out in one turn and one write. Unlike
- * in Apache, consecutive Produce requests are appended in order without waiting for each other's replication,
- * so one replication round serves them all. Only the latency differs.
+ * in Apache, consecutive Produce or OffsetCommit requests are appended in order without waiting for each other's
+ * responses, so one sync and one replication round serve them all. Only the latency differs.
  *
  * States: new -> (slot is free) reading; reading -> (a handler waits) busy -> reading; any -> (a large
  * response is still being sent) blocked -> reading; any -> (over quota) muted -> reading; any -> closed.
@@ -230,7 +234,10 @@ export class ClientConnection implements Client, ConnectionHandler {
 
   private mayServe(request: Buffer): boolean {
     if (this.inFlight.length === 0) return true;
-    return this.onlyProduces && isProduce(request) && this.inFlight.length < MAX_IN_FLIGHT_PRODUCES;
+    const mayFollow = this.onlyProduces
+      ? isProduce(request)
+      : this.info.isCommitAppended === true && isSmallCommit(request);
+    return mayFollow && this.options.pipelines.admits(this.inFlight.length);
   }
 
   /** If the connection is throttled, also schedules processing for the end of the throttle time. */
@@ -249,14 +256,16 @@ export class ClientConnection implements Client, ConnectionHandler {
 
   /** No callback here may refer to `request`, because it would keep the buffer until the response. */
   private serve(request: Buffer): void {
-    const { produces, dispatcher, env } = this.options;
+    const { produces, pipelines, dispatcher, env } = this.options;
     const trace = this.spareTraces.pop() ?? new RequestTrace();
     const slot: ResponseSlot = {
       result: undefined,
       trace,
       isProduce: isProduce(request),
       heldBytes: request.length,
+      pipelinedBytes: 0,
     };
+    this.info.isCommitAppended = false;
     if (slot.isProduce) produces.add(this.produceUsage, slot.heldBytes);
     const onStored = slot.isProduce ? () => this.stored(slot) : undefined;
     const freeSinceMs = Math.max(this.lastActiveMs, this.info.mutedUntilMs ?? 0);
@@ -270,6 +279,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     }
     trace.arrivedMs = Math.min(freeSinceMs, trace.beganMs);
     trace.handledMs = env.clock.monotonicMs();
+    slot.pipelinedBytes = pipelines.take(this.inFlight.length, request.length);
     if (!isPromise(result)) {
       this.release(slot);
       slot.result = result;
@@ -281,18 +291,20 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.onlyProduces = slot.isProduce;
     this.inFlight.push(slot);
     result.then(
-      (later) => {
-        this.release(slot);
-        slot.result = later;
-        trace.readyMs = env.clock.monotonicMs();
-        this.respondInOrder(trace.readyMs);
-        this.work();
-      },
+      (later) => this.settle(slot, later),
       (error: unknown) => {
-        this.release(slot);
         this.fail(error);
+        this.settle(slot, closeConnection);
       },
     );
+  }
+
+  private settle(slot: ResponseSlot, result: DispatchResult): void {
+    this.release(slot);
+    slot.result = result;
+    slot.trace.readyMs = this.options.env.clock.monotonicMs();
+    this.respondInOrder(slot.trace.readyMs);
+    this.work();
   }
 
   /** A Produce request waits for replicas without its records, so that a stalled partition delays no other. */
@@ -314,8 +326,10 @@ export class ClientConnection implements Client, ConnectionHandler {
       const slot = this.inFlight[0];
       if (slot?.result === undefined) return;
       this.inFlight.shift();
-      // Only a producer has several requests in flight, whose responses may be ready in one turn.
-      this.respond(slot.result, slot.trace, nowMs, !this.onlyProduces && this.waiting.length === 0);
+      this.options.pipelines.release(slot.pipelinedBytes);
+      // The responses to pipelined requests may be ready in one turn.
+      const isLast = !this.onlyProduces && this.inFlight.length + this.waiting.length === 0;
+      this.respond(slot.result, slot.trace, nowMs, isLast);
     }
   }
 
@@ -328,7 +342,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     }
     this.lastActiveMs = nowMs;
     this.respondedMs = nowMs;
-    // A Produce response may follow one that the socket has not yet accepted.
+    // A pipelined response may follow one that the socket has not yet accepted.
     this.completeSending();
     this.sending = trace;
     const { hold, connection } = this;
@@ -358,7 +372,7 @@ export class ClientConnection implements Client, ConnectionHandler {
 
   private complete(trace: RequestTrace): void {
     this.options.counts?.completed(trace, this.info);
-    this.spareTraces.push(trace);
+    if (this.spareTraces.length < PIPELINE_ALLOWANCE) this.spareTraces.push(trace);
   }
 
   /** Called when the socket has accepted a large response, so the next request can be handled. */
@@ -461,6 +475,13 @@ function isInMemory(parts: readonly ResponsePart[]): parts is readonly Buffer[] 
 
 function isProduce(request: Buffer): boolean {
   return request.length >= 2 && request.readInt16BE(0) === ApiKey.Produce;
+}
+
+function isSmallCommit(request: Buffer): boolean {
+  const { length } = request;
+  return (
+    length >= 2 && length <= MAX_PIPELINED_COMMIT_BYTES && request.readInt16BE(0) === ApiKey.OffsetCommit
+  );
 }
 
 /**

@@ -64,10 +64,10 @@ export class RequestThrottle {
       return isPromise(returned) ? returned.then(encode) : encode(returned);
     }
     const expectsNoResponse = apiKey === ApiKey.Produce && fieldOf(request, 'acks') === 0;
-    if (apiKey === ApiKey.Produce) {
+    if (apiKey === ApiKey.Produce || apiKey === ApiKey.OffsetCommit) {
       // Apache records usage when it responds. Here that is too late: more requests would be appended while
       // this one waits for replication.
-      meter.produced(context.requestBytes);
+      if (apiKey === ApiKey.Produce) meter.produced(context.requestBytes);
       if (!expectsNoResponse) meter.judgeTime();
       this.mute(connection, meter.throttleTimeMs);
     }

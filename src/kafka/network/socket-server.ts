@@ -8,6 +8,7 @@ import type { Endpoint } from '../config/listeners.ts';
 import { type ConnectionLimits, ConnectionQuotas } from '../quota/connection-quotas.ts';
 import type { AcceptGate } from './accept-gate.ts';
 import { type Client, ClientConnection, type ClientConnectionOptions } from './client-connection.ts';
+import { PipelineBudget } from './pipeline-budget.ts';
 import { ProduceBudget } from './produce-budget.ts';
 import { RequestBudget } from './request-budget.ts';
 import type { RequestCounts } from './request-counts.ts';
@@ -68,6 +69,7 @@ export class SocketServer {
   private readonly quotas: ConnectionQuotas;
   private readonly requests: RequestBudget;
   private readonly produces: ProduceBudget;
+  private readonly pipelines = new PipelineBudget();
   private readonly responses: ResponseMemoryPool;
   /** By the name of the listener. */
   private readonly listeners = new Map<string, OpenListener>();
@@ -218,6 +220,7 @@ export class SocketServer {
       maxRequestBytes: this.options.requestMaxBytes,
       requests: this.requests,
       produces: this.produces,
+      pipelines: this.pipelines,
       answers: this.responses,
       refusals: this.refusals,
       counts: this.options.counts,

@@ -22,6 +22,8 @@ export interface ConnectionInfo {
   mutedUntilMs?: number | undefined;
   /** Whether the next request has already arrived and is a Produce request. */
   isProduceQueued?: boolean;
+  /** Set by OffsetCommit once the latest request has reached the coordinator, so that the next cannot overtake it. */
+  isCommitAppended?: boolean;
   /** Called once, when the connection closes. */
   readonly closeListeners: Set<() => void>;
 }

@@ -103,6 +103,12 @@ describe('request_percentage', () => {
     assert.deepEqual(await answer, {});
   });
 
+  it('mutes a connection as soon as its commit is handled, so that no more commits are pipelined', () => {
+    const bench = new Bench();
+    void bench.serve(ApiKey.OffsetCommit, {}, 5000, new Promise(() => undefined));
+    assert.equal(bench.connection.mutedUntilMs, bench.nowMs + 1000);
+  });
+
   it('throttles for work that was put off to a later turn', async () => {
     const bench = new Bench();
     const answer = bench.serve(ApiKey.Produce, { acks: 1 }, 0, Promise.resolve({}));

@@ -4,6 +4,7 @@ import { RefusalLog } from '../../../../src/base/refusal-log.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { closeConnection, noResponse } from '../../../../src/kafka/api/common/handler.ts';
 import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { PipelineBudget } from '../../../../src/kafka/network/pipeline-budget.ts';
 import { ProduceBudget } from '../../../../src/kafka/network/produce-budget.ts';
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
 import type { DispatchResult } from '../../../../src/kafka/network/request-dispatcher.ts';
@@ -25,7 +26,11 @@ const produce = (name: string) => request(ApiKey.Produce, name);
 const metadata = (name: string) => request(ApiKey.Metadata, name);
 
 /** A server whose responses the test triggers. */
-function serve(requests = new RequestBudget(-1), produces?: ProduceBudget) {
+function serve(
+  requests = new RequestBudget(-1),
+  produces?: ProduceBudget,
+  pipelines = new PipelineBudget(0),
+) {
   const connection = new FakeConnection();
   const begun: string[] = [];
   const answers = new Map<string, (result: DispatchResult) => void>();
@@ -55,6 +60,7 @@ function serve(requests = new RequestBudget(-1), produces?: ProduceBudget) {
     },
     maxRequestBytes: produces === undefined ? 1000 : 10_000_000,
     requests,
+    pipelines,
     produces: produces ?? new ProduceBudget(env.timers, -1),
     answers: new ResponseMemoryPool(1_000_000),
     refusals: new RefusalLog(env),
@@ -125,6 +131,22 @@ describe('requests of one connection', () => {
     for (const call of start.mock.calls) call.arguments[0].close();
     assert.deepEqual(going.begun, names);
     assert.deepEqual(sentAway.begun, names.slice(0, 64));
+  });
+
+  test('exceed 64 in flight within a budget that all connections share, until their responses have left', async () => {
+    const pipelines = new PipelineBudget(40_000);
+    const [first, second] = [serve(undefined, undefined, pipelines), serve(undefined, undefined, pipelines)];
+    const names = Array.from({ length: 100 }, (_, i) => `${i}`);
+    for (const { connection } of [first, second]) connection.send(...names.map(produce));
+    assert.deepEqual([first.begun.length, second.begun.length], [74, 64]);
+    // Neither responses that wait behind the first nor a disconnect free the budget.
+    for (const name of names.slice(1)) await first.answer(name);
+    first.client.destroy();
+    await second.answer('0');
+    assert.deepEqual([first.begun.length, second.begun.length], [74, 65]);
+    await first.answer('0');
+    await second.answer('1');
+    assert.equal(second.begun.length, 76);
   });
 
   test('are no longer read when too many wait', async () => {

@@ -5,6 +5,7 @@ import type { DiskFile } from '../../../../src/env/disk.ts';
 import type { FileSlice, FileSlices } from '../../../../src/kafka/log/common/file-slices.ts';
 import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { PipelineBudget } from '../../../../src/kafka/network/pipeline-budget.ts';
 import { ProduceBudget } from '../../../../src/kafka/network/produce-budget.ts';
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
 import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
@@ -59,6 +60,7 @@ class Stage {
       },
       maxRequestBytes: 1000,
       requests: new RequestBudget(-1),
+      pipelines: new PipelineBudget(),
       produces: new ProduceBudget(env.timers, -1),
       answers: budget,
       refusals: new RefusalLog(env),
