@@ -1,5 +1,6 @@
 import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type {
   CommandHeader,
   CommandResult,
@@ -11,6 +12,7 @@ import type {
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
+import type { EarlyResponses } from './early-responses.ts';
 
 /** Sent by controllers that predate broker epochs (KIP-380). */
 const NO_BROKER_EPOCH = -1;
@@ -36,6 +38,7 @@ export interface BrokerCommandsDependencies {
   readonly logReport?:
     | { applying<T>(controllerEpoch: number, apply: () => Promise<T>): Promise<T> }
     | undefined;
+  readonly earlyResponses?: EarlyResponses | undefined;
 }
 
 /**
@@ -52,22 +55,24 @@ export class BrokerCommands implements CommandTarget {
   }
 
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
-    return this.enqueue(command, async () => {
-      const { replicas, loadTopic, logReport } = this.deps;
+    const { replicas, loadTopic, logReport } = this.deps;
+    const missing = () => command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
+    const run = async (): Promise<CommandResult> => {
       // A new replica's log needs its topic's configuration, for which there has been no notification yet.
-      const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
-      await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
+      await Promise.all([...new Set(missing().map(({ topic }) => topic))].map(loadTopic));
       this.logCommand('LeaderAndIsr', command, command.partitions);
       const apply = (): Promise<CommandResult> => replicas.applyLeaderAndIsr(command);
       return logReport?.applying(command.controllerEpoch, apply) ?? apply();
-    });
+    };
+    return this.enqueue(command, run, () => resultsOf(missing(), ErrorCode.KAFKA_STORAGE_ERROR));
   }
 
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
-    return this.enqueue(command, () => {
+    const run = (): Promise<CommandResult> => {
       this.logCommand('StopReplica', command, command.partitions);
       return this.deps.replicas.applyStopReplica(command);
-    });
+    };
+    return this.enqueue(command, run, () => resultsOf(command.partitions, ErrorCode.NONE));
   }
 
   updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult> {
@@ -111,6 +116,7 @@ export class BrokerCommands implements CommandTarget {
   private enqueue(
     { controllerId, controllerEpoch, brokerEpoch }: CommandHeader,
     apply: () => CommandResult | Promise<CommandResult>,
+    early: () => CommandResult['partitions'] = () => [],
   ): Promise<CommandResult> {
     const result = this.tail.then(() => {
       const current = this.deps.brokerEpoch();
@@ -123,8 +129,12 @@ export class BrokerCommands implements CommandTarget {
       return apply();
     });
     this.tail = result.catch(() => undefined);
-    return result;
+    return this.deps.earlyResponses?.to(result, early) ?? result;
   }
+}
+
+function resultsOf(partitions: readonly TopicPartition[], errorCode: ErrorCode): CommandResult['partitions'] {
+  return partitions.map(({ topic, partition }) => ({ topic, partition, errorCode }));
 }
 
 function refused(errorCode: ErrorCode): CommandResult {

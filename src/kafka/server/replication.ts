@@ -1,6 +1,7 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { EventRecorder } from '../../events/event.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { recoveryWaitMs } from '../config/part-options.ts';
 import { replicationProtocol } from '../config/replication-protocol.ts';
@@ -14,13 +15,14 @@ import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
-import { isRefused } from '../replica/partition/partition.ts';
+import { isRefused, type Partition } from '../replica/partition/partition.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
 import { FullReplicas } from './recovery/full-replicas.ts';
 import { IncompleteReplicas } from './recovery/incomplete-replicas.ts';
 import { LogReport } from './recovery/log-report.ts';
+import { StalledLeaders } from './recovery/stalled-leaders.ts';
 
 /** Maximum decompressed size of a batch during validation. */
 const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
@@ -51,6 +53,7 @@ export interface Replication {
   readonly logReport: LogReport;
   readonly incompleteReplicas: IncompleteReplicas;
   readonly fullReplicas: FullReplicas;
+  readonly stalledLeaders: StalledLeaders;
   close(): void;
 }
 
@@ -91,16 +94,23 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     askController,
     resign: (partition) => replicas.abandon(partition),
   });
+  const replicaOf = (partition: TopicPartition): Partition | undefined => {
+    const replica = replicas.lookup(partition);
+    return isRefused(replica) || replica.isStopped ? undefined : replica;
+  };
   const fullReplicas = new FullReplicas({
     ...deps,
     replicaEnds,
     askController,
     resign: (partition) => replicas.abandon(partition),
     setting: () => deps.config().streamkeeperDiskReserveBytes ?? undefined,
-    replicaOf: (partition) => {
-      const replica = replicas.lookup(partition);
-      return isRefused(replica) || replica.isStopped ? undefined : replica;
-    },
+    replicaOf,
+  });
+  const stalledLeaders = new StalledLeaders({
+    ...deps,
+    limitMs: config.replicaLagTimeMaxMs,
+    replicaOf,
+    resign: (logs) => fullReplicas.resignStalled(logs),
   });
   const replicas: ReplicaManager = new ReplicaManager(env, {
     brokerId,
@@ -149,6 +159,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     logReport,
     incompleteReplicas,
     fullReplicas,
+    stalledLeaders,
     close() {
       replicas.close();
       isrChanges.close();

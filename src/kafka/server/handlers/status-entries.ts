@@ -3,22 +3,27 @@ import {
   DAMAGED_LOGS_KEY,
   INCOMPLETE_LOGS_KEY,
   type PathList,
+  STALLED_LOG_DIRS_KEY,
   STRAY_LOGS_KEY,
+  type StalledLogDir,
   UNASSIGNED_LOGS_KEY,
 } from '../../../base/log-directory-status.ts';
 import { listAsync } from '../../../env/off-thread.ts';
+import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { ConfigEntry } from '../../api/configs/config-rules.ts';
 import { ConfigSource } from '../../config/describe-configs.ts';
 import { METADATA_LOG, parseDirectoryName } from '../../log/common/directory-names.ts';
+import { storedEnd } from '../../replica/partition/stored-end.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
-type Dependencies = Pick<HandlerDependencies, 'env' | 'logs'>;
+type Dependencies = Pick<HandlerDependencies, 'env' | 'logs' | 'config'>;
 
 const LISTED_PATHS = 8;
 const READERS = {
   [DISK_FULL_KEY]: isDiskFull,
   [DAMAGED_LOGS_KEY]: damagedLogs,
   [INCOMPLETE_LOGS_KEY]: incompleteLogs,
+  [STALLED_LOG_DIRS_KEY]: stalledLogDirs,
   [STRAY_LOGS_KEY]: strayLogs,
   [UNASSIGNED_LOGS_KEY]: unassignedLogs,
 };
@@ -43,6 +48,17 @@ export function statusEntries(deps: Dependencies, keys: readonly string[]): Prom
 
 function isDiskFull({ logs }: Dependencies): boolean {
   return logs.liveLogDirs.every((logDir) => logs.space.of(logDir).isFull);
+}
+
+function stalledLogDirs({ logs, config }: Dependencies): StalledLogDir[] {
+  const stalled = logs.liveLogDirs.filter((path) => logs.stalledMs(path) >= config().replicaLagTimeMaxMs);
+  return stalled.map((path) => {
+    const hosted = [...logs.allLogs()].filter(({ logDir }) => logDir === path);
+    const waiting = hosted.filter((log) => storedEnd(log).messageOffset < log.logEndOffset);
+    const listed = [...new Set([...waiting, ...hosted])].slice(0, LISTED_PATHS);
+    const partitions = listed.map(({ topicPartition }) => topicPartitionKey(topicPartition));
+    return { path, stalledMs: logs.stalledMs(path), count: hosted.length, partitions };
+  });
 }
 
 function damagedLogs({ logs }: Dependencies): PathList {

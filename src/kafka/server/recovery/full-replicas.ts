@@ -34,6 +34,7 @@ interface FullReplicasDependencies
 
 interface Resigned {
   readonly log: UnifiedLog;
+  readonly cause: 'full' | 'stalled';
   /** The last partition epoch of a leader, and -1 for a follower. */
   readonly partitionEpoch: number;
   /** An offline replica fails LeaderAndIsr, so that any controller, Apache's too, removes it from the ISR. */
@@ -45,7 +46,7 @@ interface Resigned {
 /**
  * Takes replicas on a full disk out of the ISR where they would hold up writes: a leader if another in-sync replica has
  * room, and a follower that cannot store what it fetches. They soon return as followers, because an offline replica
- * can be neither trimmed nor deleted.
+ * can be neither trimmed nor deleted. Leaders on a stalled disk leave and return in the same way.
  */
 export class FullReplicas {
   private readonly deps: FullReplicasDependencies;
@@ -93,6 +94,17 @@ export class FullReplicas {
   mayHandOver(partition: TopicPartition): boolean {
     const isrSize = this.deps.replicaOf(partition)?.leadership?.isr.size ?? 0;
     return isrSize > 1 && !this.withoutSuccessor.has(topicPartitionKey(partition));
+  }
+
+  /** Hands over these leaders, whose log directory completes no sync. */
+  resignStalled(leaders: readonly UnifiedLog[]): void {
+    this.resign(leaders, 'stalled');
+    this.checkSoon();
+  }
+
+  /** Whether such a leader has not yet seen that it has left the ISR. Once it has, it asks for all roles again. */
+  get isLeavingStalledDisk(): boolean {
+    return [...this.resigned.values()].some(({ cause, phase }) => cause === 'stalled' && phase === 'offline');
   }
 
   close(): void {
@@ -143,8 +155,11 @@ export class FullReplicas {
         this.lacksRoom(log) && replicaOf(log.topicPartition) && this.stateOf(log)?.isr.includes(brokerId),
     );
     const leads = (log: UnifiedLog): boolean => this.stateOf(log)?.leader === brokerId;
-    this.resign(inSync.filter((log) => !leads(log)));
-    this.resign(await this.replaceable(inSync.filter(leads)));
+    this.resign(
+      inSync.filter((log) => !leads(log)),
+      'full',
+    );
+    this.resign(await this.replaceable(inSync.filter(leads)), 'full');
     if (
       !this.isAnyFull &&
       this.report.isEmpty &&
@@ -207,7 +222,7 @@ export class FullReplicas {
     return usableBytes > NEARLY_FULL_FACTOR * reserveBytesOf(totalBytes, setting(), logCount);
   }
 
-  private resign(candidates: readonly UnifiedLog[]): void {
+  private resign(candidates: readonly UnifiedLog[], cause: Resigned['cause']): void {
     const { env, resign, askController, replicaOf } = this.deps;
     const logs = candidates.filter((log) => !log.isClosed && this.othersInSync(this.stateOf(log)).length > 0);
     if (this.isClosed) return;
@@ -218,8 +233,14 @@ export class FullReplicas {
       // If the replica led again in this leader epoch, it would not know the result of its pending ISR change.
       if (partitionEpoch === undefined) continue;
       const key = topicPartitionKey(log.topicPartition);
-      env.log.warn(`${key} leaves the ISR, because the disk of ${log.logDir} is full`);
-      this.resigned.set(key, { log, partitionEpoch, phase: 'offline', askedMs: env.clock.monotonicMs() });
+      env.log.warn(`${key} leaves the ISR, because the disk of ${log.logDir} is ${cause}`);
+      this.resigned.set(key, {
+        log,
+        cause,
+        partitionEpoch,
+        phase: 'offline',
+        askedMs: env.clock.monotonicMs(),
+      });
       resign(log.topicPartition);
       assert(replicaOf(log.topicPartition) === undefined, `${key} went offline and kept its role`);
       hasResigned = true;
@@ -229,11 +250,13 @@ export class FullReplicas {
 
   /** Returns whether the controller must resend the replica's role. */
   private advance(replica: Resigned): boolean {
-    const { env, brokerId, replicaOf } = this.deps;
+    const { env, brokerId, logs, replicaOf } = this.deps;
     const { log } = replica;
     const state = this.stateOf(log);
     const nowMs = env.clock.monotonicMs();
-    const isDue = nowMs >= replica.askedMs + OFFLINE_MS;
+    // Repeated commands would pile up behind one that waits for the stalled disk.
+    const mayRepeat = replica.cause === 'full' || logs.stalledMs(log.logDir) < OFFLINE_MS;
+    const isDue = mayRepeat && nowMs >= replica.askedMs + OFFLINE_MS;
     if (replica.phase === 'offline') {
       const hasLeft = state?.isr.includes(brokerId) !== true;
       const isNeeded = this.othersInSync(state).length === 0;

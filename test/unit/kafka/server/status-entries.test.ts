@@ -13,7 +13,7 @@ it("a broker's status lists its incomplete and stray logs, but not KRaft's metad
     { directory: '/a/t-0', missingRanges: [] },
     { directory: '/a/t-1', missingRanges: [{ from: 0, to: 1 }] },
   ];
-  const entries = await statusEntries({ env, logs: fake({ liveLogDirs: ['/a'], allLogs }) }, [
+  const entries = await statusEntries(fake({ env, logs: { liveLogDirs: ['/a'], allLogs } }), [
     INCOMPLETE_LOGS_KEY,
     STRAY_LOGS_KEY,
   ]);
