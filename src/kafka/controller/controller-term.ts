@@ -332,13 +332,13 @@ export class ControllerTerm {
       if (this.context.brokers.get(brokerId)?.epoch !== epochBefore) return;
     }
     const offline: Replica[] = [];
-    const back = new Set<TopicContext>();
+    const back: Replica[] = [];
     await inSlices(this.#parts, result.partitions, (item) => {
       const partition = this.context.partition(item.topic, item.partition);
       if (partition === undefined) return;
       if (item.errorCode === ErrorCode.NONE && this.context.isOnFailedDir(brokerId, partition)) {
         this.context.setOnFailedDir(brokerId, partition, false);
-        back.add(partition.topic);
+        back.push({ partition, brokerId });
       }
       if (item.errorCode !== ErrorCode.KAFKA_STORAGE_ERROR) return;
       if (this.context.isOnFailedDir(brokerId, partition)) return;
@@ -350,11 +350,14 @@ export class ControllerTerm {
       this.#recovery.compareLogs();
     }
     if (await this.#recovery.leaderResponded(brokerId)) await this.#restarts.settle();
-    if (back.size === 0) return;
+    if (back.length === 0) return;
+    // These replicas may have missed an election meanwhile, and the other brokers still list them as offline.
+    const staying = back.filter(({ partition }) => partition.topic.deletion === 'none');
+    await this.#replicas.move(staying, 'online');
     // The broker has now opened replicas that it had refused, and one may be the last ISR member.
     await this.#partitions.electForOffline();
     this.#recovery.compareLogs();
-    await this.#deletion.resume(back);
+    await this.#deletion.resume(new Set(back.map(({ partition }) => partition.topic)));
   }
 
   async #brokersStarted(brokers: readonly Broker[]): Promise<void> {

@@ -55,16 +55,29 @@ export class BrokerCommands implements CommandTarget {
   }
 
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
-    const { replicas, loadTopic, logReport } = this.deps;
+    const { replicas, loadTopic, logReport, earlyResponses } = this.deps;
     const missing = () => command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
     const run = async (): Promise<CommandResult> => {
       // A new replica's log needs its topic's configuration, for which there has been no notification yet.
       await Promise.all([...new Set(missing().map(({ topic }) => topic))].map(loadTopic));
       this.logCommand('LeaderAndIsr', command, command.partitions);
       const apply = (): Promise<CommandResult> => replicas.applyLeaderAndIsr(command);
-      return logReport?.applying(command.controllerEpoch, apply) ?? apply();
+      const result = await (logReport?.applying(command.controllerEpoch, apply) ?? apply());
+      return earlyResponses?.wereSent === true ? this.confirmRoles(command, result) : result;
     };
     return this.enqueue(command, run, () => resultsOf(missing(), ErrorCode.KAFKA_STORAGE_ERROR));
+  }
+
+  /** A role that a replica already has is normally reported as stale, but only NONE brings an offline replica back. */
+  private confirmRoles(command: LeaderAndIsrCommand, result: CommandResult): CommandResult {
+    const partitions = result.partitions.map((each, index) => {
+      const own = this.deps.replicas.lookup(each);
+      const hasRole =
+        !isRefused(own) && !own.isStopped && own.leaderEpoch === command.partitions[index]?.leaderEpoch;
+      const isKnown = hasRole && each.errorCode === ErrorCode.STALE_CONTROLLER_EPOCH;
+      return isKnown ? { ...each, errorCode: ErrorCode.NONE } : each;
+    });
+    return { ...result, partitions };
   }
 
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {

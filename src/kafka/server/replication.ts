@@ -9,6 +9,7 @@ import type { ReplicationThrottles } from '../dynamic-config/replication-throttl
 import type { TopicConfigs } from '../dynamic-config/topic-configs.ts';
 import { addressOn, BrokerLink, connectTimeouts, type Dial } from '../inter-broker/broker-link.ts';
 import { BrokerLinks } from '../inter-broker/broker-links.ts';
+import { EarlyResponses } from '../inter-broker/early-responses.ts';
 import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
 import { ReplicaEnds } from '../inter-broker/replica-ends.ts';
 import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
@@ -54,6 +55,7 @@ export interface Replication {
   readonly incompleteReplicas: IncompleteReplicas;
   readonly fullReplicas: FullReplicas;
   readonly stalledLeaders: StalledLeaders;
+  readonly earlyResponses: EarlyResponses;
   close(): void;
 }
 
@@ -160,6 +162,11 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     incompleteReplicas,
     fullReplicas,
     stalledLeaders,
+    earlyResponses: new EarlyResponses({
+      timers: env.timers,
+      isNeeded: () => fullReplicas.isLeavingStalledDisk,
+      askController,
+    }),
     close() {
       replicas.close();
       isrChanges.close();

@@ -129,10 +129,12 @@ it('a leader hands over although a topic was created during its stall', () =>
     await produceFor(2 * LAG_MS);
     assert.equal((await state()).leader, 1);
     assert.equal(await produce(), ErrorCode.NONE);
+    await cluster.until('the other partition hands over', async () => (await produce(1)) === ErrorCode.NONE);
     resume();
     await recovered();
-    await cluster.until('the new topic is in sync', async () => {
-      return (await cluster.partitions('returns'))[0]?.isr.length === 3;
+    await cluster.until('all replicas are online and in sync', async () => {
+      const partitions = [...(await cluster.partitions('orders')), ...(await cluster.partitions('returns'))];
+      return partitions.every(({ isr, offline }) => isr.length === 3 && offline.length === 0);
     });
   }));
 

@@ -102,7 +102,7 @@ export class FullReplicas {
     this.checkSoon();
   }
 
-  /** Whether such a leader has not yet seen that it has left the ISR. Once it has, it asks for all roles again. */
+  /** Whether such a leader has not yet seen that it has left the ISR. */
   get isLeavingStalledDisk(): boolean {
     return [...this.resigned.values()].some(({ cause, phase }) => cause === 'stalled' && phase === 'offline');
   }
