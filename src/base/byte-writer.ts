@@ -171,6 +171,11 @@ export class ByteWriter {
     this.buffer.set(value, at);
   }
 
+  zeros(length: number): void {
+    const at = this.reserve(length);
+    this.buffer.fill(0, at, at + length);
+  }
+
   /** Appends bytes: copied when short, by reference when long. */
   bytes(value: Uint8Array): void {
     if (value.length < REFERENCE_BYTES) {

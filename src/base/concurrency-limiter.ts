@@ -14,6 +14,10 @@ export class ConcurrencyLimiter {
     return this.waiting.length;
   }
 
+  get isFull(): boolean {
+    return this.free === 0;
+  }
+
   async run<T>(work: () => Promise<T>): Promise<T> {
     if (this.free > 0) this.free -= 1;
     else await new Promise<void>((resolve) => this.waiting.push(resolve));

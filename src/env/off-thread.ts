@@ -14,6 +14,12 @@ export function writeAsync(
   return undefined;
 }
 
+export async function writeThrough(file: DiskFile, bytes: Uint8Array, position: number): Promise<void> {
+  const written = file.writeThrough?.(bytes, position);
+  await (written ?? writeAsync(file, [bytes], position));
+  if (written === undefined) await file.sync();
+}
+
 export function truncateAsync(file: DiskFile, length: number): Promise<void> | undefined {
   if (file.truncateAsync !== undefined) return file.truncateAsync(length);
   file.truncate(length);

@@ -337,6 +337,26 @@ export function brokenDisks(hosts: readonly SimHost[]): Fault {
   };
 }
 
+/** One sync of a segment or a journal fails. Its bytes stay readable until a power loss, but no later sync writes them. */
+export function failedSyncs(hosts: readonly SimHost[]): Fault {
+  return {
+    name: 'failed fsync',
+    strike(random) {
+      const faults = pick(random, hosts)?.disk.faults;
+      if (faults === undefined) return undefined;
+      const names = pick(random, [/\.log$/, /\.journal$/]);
+      faults.failsSync = (path) => {
+        if (names?.test(path) !== true) return false;
+        faults.failsSync = undefined;
+        return true;
+      };
+      return () => {
+        faults.failsSync = undefined;
+      };
+    },
+  };
+}
+
 /** The wall clock of a machine jumps and stays off. */
 export function clockJumps(hosts: readonly SimHost[]): Fault {
   return {

@@ -43,8 +43,8 @@ export class NodeDiskFile implements DiskFile {
   readonly path: string;
   private readonly descriptor: number;
   private length: number;
-  /** A second descriptor, opened with `O_DSYNC`. */
-  private durable: number | 'unasked' | 'none' = 'unasked';
+  /** Further descriptors with `O_DSYNC` that no write is using. */
+  private readonly durable: number[] = [];
   private inFlight = 0;
   private closed = false;
 
@@ -141,45 +141,46 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  /**
-   * Saves one thread handoff if the write would leave the main thread anyway. Linux only: elsewhere,
-   * `O_DSYNC` may guarantee less than a sync.
-   */
+  /** Saves one thread handoff if the write would leave the main thread anyway. */
   writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
-    this.checkOpen();
-    if (process.platform !== 'linux' || !this.pace.isDistrusted || !this.isPlain) return undefined;
-    const { durable } = this;
-    if (typeof durable === 'number') return this.writeThrough(durable, bytes, position);
-    if (durable === 'unasked') this.openDurable();
-    return undefined;
+    const isFaster = process.platform === 'linux' && this.pace.isDistrusted;
+    return isFaster ? this.writeThrough(bytes, position) : undefined;
   }
 
-  private async writeThrough(durable: number, bytes: Uint8Array, position: number): Promise<void> {
-    for (let done = 0; done < bytes.length; ) {
-      const from = done;
-      done += await this.inThread<number>((_, settle) =>
-        fs.write(durable, bytes, from, bytes.length - from, position + from, settle),
-      );
-      this.length = Math.max(this.length, position + done);
+  writeThrough(bytes: Uint8Array, position: number): Promise<void> | undefined {
+    this.checkOpen();
+    if (!this.isPlain) return undefined;
+    const end = this.beginCall();
+    return this.threads.runDurableWrite(() => this.writeAndSync(bytes, position)).finally(end);
+  }
+
+  /** Linux reports a failed write-back once for each descriptor, so concurrent writes do not share one. */
+  private async writeAndSync(bytes: Uint8Array, position: number): Promise<void> {
+    const durable = this.durable.pop() ?? (await this.openDurable());
+    try {
+      for (let done = 0; done < bytes.length; ) {
+        done += await called<number>((settle) =>
+          fs.write(durable ?? this.descriptor, bytes, done, bytes.length - done, position + done, settle),
+        );
+        this.length = Math.max(this.length, position + done);
+      }
+      if (durable === undefined) await called<void>((settle) => fs.fdatasync(this.descriptor, settle));
+    } catch (error) {
+      throw nameFile(error, this.path);
+    } finally {
+      if (durable !== undefined) this.durable.push(durable);
     }
   }
 
   /**
-   * Reopens by descriptor, because the path may now refer to another file. If that fails, normal writes are
-   * used.
+   * Reopens by descriptor, because the path may now refer to another file. Returns undefined if that fails, and on other
+   * systems than Linux, where `O_DSYNC` may guarantee less than a sync.
    */
-  private openDurable(): void {
-    this.durable = 'none';
-    void this.inThread<void>((descriptor, settle) =>
-      fs.open(
-        `/proc/self/fd/${descriptor}`,
-        fs.constants.O_WRONLY | fs.constants.O_DSYNC,
-        (error, opened) => {
-          if (error === null) this.durable = opened;
-          settle(null);
-        },
-      ),
-    );
+  private async openDurable(): Promise<number | undefined> {
+    if (process.platform !== 'linux') return undefined;
+    const flags = fs.constants.O_WRONLY | fs.constants.O_DSYNC;
+    const opened = called<number>((settle) => fs.open(`/proc/self/fd/${this.descriptor}`, flags, settle));
+    return opened.catch(() => undefined);
   }
 
   /** Needs a descriptor with `O_APPEND`, which would make the positional writes of the main descriptor append too. */
@@ -288,7 +289,7 @@ export class NodeDiskFile implements DiskFile {
 
   private closeDescriptors(): void {
     try {
-      if (typeof this.durable === 'number') fs.closeSync(this.durable);
+      for (const descriptor of this.durable) fs.closeSync(descriptor);
     } finally {
       this.named(() => fs.closeSync(this.descriptor));
     }
@@ -365,6 +366,12 @@ export function nameFile<E>(error: E, path: string): E {
     Object.assign(error, { path });
   }
   return error;
+}
+
+function called<T>(call: (settle: (error: Error | null, value?: T) => void) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    call((error, value) => (error ? reject(error) : resolve(value as T))),
+  );
 }
 
 function byteLengthOf(chunks: readonly Uint8Array[]): number {

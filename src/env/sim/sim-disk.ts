@@ -40,6 +40,8 @@ export interface DiskFaults {
   capacityBytes: number;
   /** While set, every write and sync fails with EIO. */
   broken: boolean;
+  /** Selects the syncs of files that fail with EIO. Their bytes stay readable, but no later sync writes them. */
+  failsSync: ((path: string) => boolean) | undefined;
   /** Directories treated as broken mounts: every write and sync below them fails with EIO. */
   readonly brokenDirectories: Set<string>;
   /** Mount points of devices that are gone: every call at or below one fails with EIO, including close and unlock. */
@@ -66,8 +68,8 @@ interface DiskUser extends LockHolder {
   after(delayMs: number, label: string, action: () => void): unknown;
 }
 
-/** An asynchronous call. A write takes little time, and a removal as long as a sync. */
-export type DiskCall = 'write' | 'removal' | 'sync';
+/** An asynchronous call. A write takes little time, and a removal as long as a sync. A `write-through` is a sync that waits for no thread. */
+export type DiskCall = 'write' | 'removal' | 'sync' | 'write-through';
 
 /** A crash scheduled to happen inside a disk call. */
 interface PlannedCrash {
@@ -103,6 +105,7 @@ export class SimDisk {
     cachedProbability: 0.5,
     capacityBytes: 2 ** 40,
     broken: false,
+    failsSync: undefined,
     brokenDirectories: new Set(),
     failedDevices: new Set(),
     unreadableDevices: new Set(),
@@ -309,7 +312,8 @@ export class SimDisk {
   inTime<T>(process: DiskUser, label: string, kind: DiskCall, action: () => T, file?: SimFile): Promise<T> {
     return new Promise((resolve, reject) => {
       const begin = (leave: () => void): void => {
-        const extraMs = kind === 'sync' ? this.faults.extraSyncMs?.(file?.unsyncedBytes ?? 0) : undefined;
+        const isSync = kind === 'sync' || kind === 'write-through';
+        const extraMs = isSync ? this.faults.extraSyncMs?.(file?.unsyncedBytes ?? 0) : undefined;
         const delayMs = kind === 'write' ? this.writeDelayMs() : this.syncDelayMs() + (extraMs ?? 0);
         process.after(delayMs, label, () => {
           if (this.isStalled) {
@@ -332,7 +336,7 @@ export class SimDisk {
   /** Calls `begin` when one of the process's {@link DiskFaults.threads} is free. `leave` frees it again. */
   inThread(process: DiskUser, kind: DiskCall | 'read', begin: (leave: () => void) => void): void {
     const count = this.faults.threads;
-    if (count === undefined) {
+    if (count === undefined || kind === 'write-through') {
       begin(() => undefined);
       return;
     }

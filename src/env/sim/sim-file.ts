@@ -14,12 +14,15 @@ export class SimFile {
   modifiedMs: number;
   /** The bytes from `from`, without `to`, that fail a process's reads with EIO, as bad sectors do. */
   readonly unreadable: { readonly from: number; readonly to: number }[] = [];
+  failedSyncs = 0;
   private cached = new PagedBytes();
   private device = new PagedBytes();
   /** Changes that the device may not have, oldest first. */
   private unsynced: Change[] = [];
   /** Changes that were dropped from `unsynced` because the device has them. */
   private syncedCount = 0;
+  /** Encloses the bytes that a failed sync has left in the page cache only, until they are written again. */
+  private unwritten: { from: number; to: number } | undefined;
 
   constructor(modifiedMs: number) {
     this.modifiedMs = modifiedMs;
@@ -44,8 +47,9 @@ export class SimFile {
 
   /** The length of the prefix that is sure to survive a power loss. */
   get syncedBytes(): number {
+    const written = Math.min(this.size, this.unwritten?.from ?? this.size);
     const startOf = (change: Change) => (change.kind === 'write' ? change.position : change.length);
-    return this.unsynced.reduce((least, change) => Math.min(least, startOf(change)), this.size);
+    return this.unsynced.reduce((least, change) => Math.min(least, startOf(change)), written);
   }
 
   get unsyncedBytes(): number {
@@ -81,6 +85,22 @@ export class SimFile {
     this.syncedCount += count;
   }
 
+  /** As Linux does after a failed sync: the written bytes stay readable, but no later sync writes them. */
+  failSync(changeCount: number): void {
+    this.failedSyncs += 1;
+    const count = Math.max(0, changeCount - this.syncedCount);
+    for (const change of this.unsynced.splice(0, count)) {
+      if (change.kind === 'truncate') {
+        this.apply(change);
+        continue;
+      }
+      const { from = change.position, to = 0 } = this.unwritten ?? {};
+      const end = change.position + change.bytes.length;
+      this.unwritten = { from: Math.min(from, change.position), to: Math.max(to, end) };
+    }
+    this.syncedCount += count;
+  }
+
   syncedCopy(): SimFile {
     const copy = new SimFile(this.modifiedMs);
     copy.cached = this.cached.clone();
@@ -108,10 +128,17 @@ export class SimFile {
       }
     }
     this.cached = this.device.clone();
+    this.unwritten = undefined;
   }
 
   private apply(change: Change): void {
     if (change.kind === 'write') this.device.write(change.bytes, change.position);
     else this.device.truncate(change.length);
+    const { unwritten } = this;
+    if (unwritten === undefined) return;
+    if (change.kind === 'truncate') unwritten.to = Math.min(unwritten.to, change.length);
+    else if (change.position <= unwritten.from)
+      unwritten.from = Math.max(unwritten.from, change.position + change.bytes.length);
+    if (unwritten.from >= unwritten.to) this.unwritten = undefined;
   }
 }

@@ -293,7 +293,7 @@ export class LogDirMoves {
    * on the copy.
    */
   private isLessDurable(future: UnifiedLog, log: UnifiedLog): boolean {
-    return future.recoveryPoint < log.recoveryPoint;
+    return future.durability.end.messageOffset < log.durability.end.messageOffset;
   }
 
   private guard(move: Move, action: () => void): boolean {

@@ -19,6 +19,7 @@ export function withFaultyDisk(disk: Disk, refuses: () => boolean): Disk {
       },
       // Reported as unsupported, so that callers fall back to the write methods above.
       writeDurably: () => undefined,
+      writeThrough: () => undefined,
     });
   };
   const openAsync = disk.openAsync?.bind(disk);

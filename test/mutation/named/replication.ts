@@ -103,12 +103,12 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
       },
       {
         file: PARTITION,
-        from: 'const flushed = this.flushes.due(log);',
-        to: 'const flushed = log.logEndOffset <= this.trustedEnd ? undefined : this.flushes.due(log);',
+        from: 'if (log.durability.isDue || !log.writes.isSettled)',
+        to: 'if ((log.durability.isDue && !(log.logEndOffset <= this.trustedEnd)) || !log.writes.isSettled)',
       },
       {
         file: 'src/kafka/replica/log-dir-moves.ts',
-        from: 'future.recoveryPoint < log.recoveryPoint',
+        from: 'future.durability.end.messageOffset < log.durability.end.messageOffset',
         to: 'false',
       },
     ],

@@ -13,6 +13,7 @@ import {
   clockJumps,
   descriptorExhaustion,
   endsWithinDiskCalls,
+  failedSyncs,
   fullDisks,
   isolations,
   jointPowerLosses,
@@ -30,6 +31,7 @@ import type { SimulatedSystem, SystemRun } from '../system.ts';
 import { ClusterRoute } from './connection.ts';
 import { GroupMember } from './group-member.ts';
 import * as rules from './invariants.ts';
+import { drawJournalLimits } from './journal-limits.ts';
 import { formerMembersCommitNothing, setOffsetsStay } from './kept-offsets.ts';
 import { LogPhases } from './log-phases.ts';
 import { KafkaHistory, type KafkaObservation } from './observation.ts';
@@ -287,6 +289,7 @@ class SingleBrokerRun implements SystemRun {
       lostResponses(sim, [zookeeper.name, broker.name], names),
       stalledDisks(hosts),
       descriptorExhaustion(hosts),
+      ...(this.durability === 'power losses, each record flushed' ? [failedSyncs([broker.host])] : []),
     ];
   }
 
@@ -326,6 +329,7 @@ class SingleBrokerRun implements SystemRun {
     if (this.durability !== 'power losses, each record flushed') Object.assign(settings, APACHE_DURABILITY);
     Object.assign(settings, this.slowReaders.settings, overrides);
     const given = Object.entries(settings).map(([key, value]) => ({ key, value, where: 'the simulation' }));
+    const journalLimits = drawJournalLimits(this.sim.random.branch('journal'));
     return new SupervisedServer<{ broker: Broker; failure: Promise<unknown> }>({
       sim: this.sim,
       host: this.sim.host('broker0'),
@@ -340,6 +344,7 @@ class SingleBrokerRun implements SystemRun {
           logDirectories: ['C:\\kafka'],
         };
         const broker = await startBroker(env, buildBrokerConfig({ ...layers, ...onWindows }), {
+          journalLimits,
           onFatal: (reason) => fail(reason),
         });
         return { broker, failure };

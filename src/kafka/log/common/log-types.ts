@@ -34,8 +34,6 @@ export interface AppendInfo {
   readonly duplicateTimestamp: Int64;
   readonly lastLeaderEpoch: number;
   readonly logStartOffset: number;
-  /** Set if `flush.messages` triggered a flush. The response must wait for it. */
-  readonly flushed: Promise<void> | undefined;
 }
 
 /** How far a read may go: a follower to the log end, a consumer to the high watermark or last stable offset. */

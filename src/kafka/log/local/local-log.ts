@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { assert } from '../../../base/assert.ts';
 import type { Log } from '../../../env/log.ts';
 import { withoutRetries } from '../../../env/off-thread.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import { type FileComputation, runAsync } from '../common/file-io.ts';
 import { FileSuffix, offsetFileName } from '../common/file-names.ts';
 import { renameFileByFile } from '../common/file-renames.ts';
@@ -16,6 +17,7 @@ import type { Segments } from '../segment/segments.ts';
 import { splitSegment } from '../segment/split-segment.ts';
 import { DeletedFiles, makeLogDirectory } from './deleted-files.ts';
 import type { LogContext } from './log-context.ts';
+import { LogDurability } from './log-durability.ts';
 import { LogFlusher, type Sync } from './log-flusher.ts';
 import type { DroppedFiles } from './log-loader.ts';
 import { LogWrites } from './log-writes.ts';
@@ -24,6 +26,7 @@ import type { RollMarkers } from './roll-markers.ts';
 export interface LocalLogState {
   readonly segments: Segments;
   readonly recoveryPoint: number;
+  readonly syncedOffset: number;
   readonly logEndOffset: number;
   readonly dropped: DroppedFiles;
   readonly rollMarkers: RollMarkers;
@@ -34,6 +37,8 @@ export interface LogPlace {
   /** The log directory (one of `log.dirs`), and the log's own directory in it. */
   readonly logDir: string;
   readonly directory: string;
+  readonly topicPartition: TopicPartition;
+  readonly topicId: { readonly value: string | undefined };
   readonly log: Log;
   /** The syncs of the other files that must be durable before the recovery point reaches an offset. */
   readonly companions: (offset: number) => readonly Sync[];
@@ -49,6 +54,9 @@ export class LocalLog {
   readonly segments: Segments;
   readonly logDir: string;
   private path: string;
+  private readonly place: Pick<LogPlace, 'topicPartition' | 'topicId'>;
+  /** The name of the log's directory, if it is the partition's. */
+  currentName: string | undefined;
   config: LogConfig;
   private end: LogOffsetMetadata;
   /** Everything below this offset has been compacted. Undefined before the first cleaning. */
@@ -57,8 +65,9 @@ export class LocalLog {
   /** Lets a flush or read detect a concurrent truncation. */
   private truncationCount = 0;
   /** The sync of the last truncation, while it is in flight. */
-  private truncationSync: Promise<void> | undefined;
+  private truncationSync: Promise<unknown> | undefined;
   readonly flusher: LogFlusher;
+  readonly durability: LogDurability;
   readonly deletedFiles: DeletedFiles;
   /** Tracks appends that have not reached the files yet. */
   readonly writes: LogWrites;
@@ -77,11 +86,13 @@ export class LocalLog {
     this.log = place.log;
     this.logDir = place.logDir;
     this.path = place.directory;
+    this.place = { topicPartition: place.topicPartition, topicId: place.topicId };
+    this.currentName = this.ifCurrent(basename(this.path));
     this.config = config;
     this.segments = state.segments;
     this.rollMarkers = state.rollMarkers;
     this.hasChanges = !state.isUnchanged;
-    this.flusher = new LogFlusher(context, this, state.recoveryPoint, place.companions);
+    this.flusher = new LogFlusher(context, this, state, place.companions);
     this.deletedFiles = new DeletedFiles(context, this);
     this.end = this.endAt(state.logEndOffset);
     this.writes = new LogWrites(
@@ -89,6 +100,7 @@ export class LocalLog {
       (error) => context.failures.fail(this.logDir, `write to ${this.path}`, error),
     );
     this.writes.follow(this.segments.active);
+    this.durability = new LogDurability(context, this);
     for (const segment of this.segments.all) segment.indexBehind(this.writeIndex);
     if (state.isUnchanged) this.segments.active.indexesSynced();
     this.removeLater(state.dropped.segments, state.dropped.paths);
@@ -96,6 +108,18 @@ export class LocalLog {
 
   get directory(): string {
     return this.path;
+  }
+
+  private ifCurrent(name: string): string | undefined {
+    return name === topicPartitionKey(this.place.topicPartition) ? name : undefined;
+  }
+
+  get topicId(): string | undefined {
+    return this.place.topicId.value;
+  }
+
+  flushed(): void {
+    this.durability.advance();
   }
 
   get logEnd(): LogOffsetMetadata {
@@ -138,6 +162,7 @@ export class LocalLog {
     const position = active.append(chunk, batches);
     this.setEnd(lastOffset + 1);
     this.writes.appended(before, active);
+    this.durability.appended(chunk, before);
     return position;
   }
 
@@ -416,14 +441,20 @@ export class LocalLog {
     truncation.segment.truncate(truncation);
     this.setEnd(offset);
     this.writes.truncated(this.segments.active);
-    this.flusher.truncated(dropped.length > 0);
+    this.truncated(dropped.length > 0, () => truncation.segment.syncRecords());
+    return dropped;
+  }
+
+  private truncated(hasRemovedSegments: boolean, syncSegment?: () => Promise<void>): void {
+    const isFlushed = this.flusher.isFlushed(this.segments.active.baseOffset);
+    this.flusher.truncated(hasRemovedSegments);
+    const voided = this.durability.truncated(isFlushed);
     this.inBackground('sync a truncation', async () => {
-      const sync = truncation.segment.syncRecords();
+      const sync = Promise.all([syncSegment?.(), voided]);
       this.truncationSync = sync;
       await sync;
       if (this.truncationSync === sync) this.truncationSync = undefined;
     });
-    return dropped;
   }
 
   truncateFullyAndStartAt(offset: number): LogSegment[] {
@@ -433,7 +464,7 @@ export class LocalLog {
     this.discard(dropped);
     this.create(offset);
     this.setEnd(offset);
-    this.flusher.truncated(true);
+    this.truncated(true);
     return dropped;
   }
 
@@ -452,6 +483,7 @@ export class LocalLog {
     this.flusher.directoryChanged();
     this.hasChanges = true;
     this.path = path;
+    this.currentName = this.ifCurrent(name);
     this.rollMarkers.moved(path);
     for (const segment of this.segments.all) segment.moved(path);
   }
@@ -463,6 +495,7 @@ export class LocalLog {
   /** Stops all writes, and closes the files once they are no longer in use. */
   abandon(): void {
     this.flusher.stop();
+    this.durability.stop();
     this.pending.clear();
     this.rollMarkers.abandon();
     this.cleaned?.retire();

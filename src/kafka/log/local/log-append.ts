@@ -154,7 +154,6 @@ export function nothingAppended(logStartOffset: number): AppendInfo {
     duplicateTimestamp: -1,
     lastLeaderEpoch: -1,
     logStartOffset,
-    flushed: undefined,
   };
 }
 
@@ -168,11 +167,7 @@ export function duplicateInfo(batch: BatchMetadata, logStartOffset: number): App
   };
 }
 
-export function appendedInfo(
-  analyzed: AnalyzedAppend,
-  logStartOffset: number,
-  flushed: Promise<void> | undefined,
-): AppendInfo {
+export function appendedInfo(analyzed: AnalyzedAppend, logStartOffset: number): AppendInfo {
   return {
     firstOffset: analyzed.firstOffset,
     lastOffset: analyzed.lastOffset,
@@ -181,6 +176,5 @@ export function appendedInfo(
     duplicateTimestamp: -1,
     lastLeaderEpoch: analyzed.lastLeaderEpoch,
     logStartOffset,
-    flushed,
   };
 }

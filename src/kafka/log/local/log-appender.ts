@@ -60,13 +60,10 @@ export class LogAppender {
           `Records in an old format were appended to ${local.directory}: clearing its leader epoch cache`,
         );
       const duplicate = checkProducers(deps.producers, analyzed.batches, origin);
-      if (duplicate !== undefined) {
-        // The original may not have been flushed before the broker crashed.
-        return { ...duplicateInfo(duplicate, offsets.logStart), flushed: this.flushIfDue() };
-      }
+      if (duplicate !== undefined) return duplicateInfo(duplicate, offsets.logStart);
       if (verified !== undefined) deps.verifications.require(analyzed.batches, verified);
       this.write(analyzed);
-      return appendedInfo(analyzed, offsets.logStart, this.flushIfDue());
+      return appendedInfo(analyzed, offsets.logStart);
     } catch (error) {
       throw failures.translate(local.logDir, `append in ${local.directory}`, damageAsLogError(error));
     }
@@ -148,19 +145,5 @@ export class LogAppender {
     local.inBackground('write a producer snapshot', () => producers.takeSnapshotIfPossible());
     local.flushAfterRoll();
     return segment;
-  }
-
-  /** Whether `flush.messages` requires a flush that has not completed yet. */
-  get isFlushDue(): boolean {
-    const { local } = this.deps;
-    return local.logEndOffset - local.flusher.recoveryPoint >= local.config.flushMessages;
-  }
-
-  private flushIfDue(): Promise<void> | undefined {
-    if (!this.isFlushDue) return undefined;
-    const flushed = this.deps.local.flusher.flush();
-    // Callers that await the flush get the error. Otherwise it is enough that the directory goes offline.
-    flushed.catch(() => undefined);
-    return flushed;
   }
 }

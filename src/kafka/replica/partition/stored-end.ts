@@ -6,5 +6,7 @@ import type { UnifiedLog } from '../../log/unified-log.ts';
  * the page cache, and flushed if `flush.messages` requires it. Apache's append returns only after both.
  */
 export function storedEnd(log: UnifiedLog): LogOffsetMetadata {
-  return log.isFlushDue ? log.flusher.durableEnd : log.writes.end;
+  const { durability, writes } = log;
+  const written = writes.end;
+  return durability.isDue && durability.end.messageOffset <= written.messageOffset ? durability.end : written;
 }

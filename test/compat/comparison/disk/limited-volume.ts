@@ -92,6 +92,7 @@ export class LimitedVolume {
         return file.writeAsync?.(chunks, position);
       },
       writeDurably: () => undefined,
+      writeThrough: () => undefined,
     });
   }
 }

@@ -19,7 +19,8 @@ describe('a segment of which only the records are synced', () => {
           testBatch({ producerId: 1n, baseSequence: 0, transactional: true, timestamp: 7000 }),
           0,
         );
-        await log.appendAsLeader(endMarker('ABORT', 1n), 0, 'coordinator').flushed;
+        log.appendAsLeader(endMarker('ABORT', 1n), 0, 'coordinator');
+        await log.flush();
         await manager.checkpoints.writeAll();
         log.roll();
         host.env.disk.syncDirectory(log.directory);

@@ -14,6 +14,7 @@ import type { SecurityConfig } from '../../../../src/zookeeper/server/config/sec
 import { AppliedTxns } from '../../zookeeper/applied-txns.ts';
 import { ServerWatch } from '../../zookeeper/server-watch.ts';
 import { ensembleConfig, STANDALONE } from '../../zookeeper/topology.ts';
+import { drawJournalLimits } from '../journal-limits.ts';
 import { RecoveryPointWatch } from '../recovery-point-watch.ts';
 import { reserveSettings } from './disk-reserve.ts';
 import type { ClusterObservation } from './observation.ts';
@@ -153,6 +154,7 @@ export class Brokers {
     const { sim, names, tell, shape } = this.parts;
     const compacted = new Set(shape.topics.filter(({ keys }) => keys !== undefined).map(({ name }) => name));
     const { listener } = this.changes;
+    const journalLimits = drawJournalLimits(sim.random.branch(`journal ${id}`));
     return new SupervisedServer<RunningBroker>({
       sim,
       host: sim.host(`broker${id}`),
@@ -167,6 +169,7 @@ export class Brokers {
         this.histories.push(events);
         const broker = await startBroker(env, config, {
           events,
+          journalLimits,
           ...(prepared && { systemProperties: prepared.systemProperties }),
           onFatal: (reason) => fail(reason),
           onReplicas: (replicas) => {

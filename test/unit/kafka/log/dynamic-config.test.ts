@@ -97,10 +97,12 @@ const TABLE: Record<keyof LogConfig, () => Promise<void>> = {
     assert.deepEqual([size(first), size(second)], [0, 32]);
   },
   flushMessages: async () => {
-    const { set, append } = await openLog();
-    assert.equal(append().flushed, undefined);
+    const { log, set, append } = await openLog();
+    append();
+    assert.equal(log.durability.isDue, false);
     set({ flushMessages: 1 });
-    assert.ok(append().flushed);
+    append();
+    assert.equal(log.durability.isDue, true);
   },
   flushMs: async () => {
     const { log, set, append, pass } = await openLog();

@@ -423,23 +423,31 @@ describe('offsets by time', () => {
 describe('flushing', () => {
   it('by flush.messages makes the append wait for the disk', async () => {
     const { log } = await openLog({ flushMessages: 2 });
-    assert.equal(append(log).flushed, undefined);
-    const { flushed } = append(log);
-    assert.equal(log.recoveryPoint, 0);
-    await flushed;
+    append(log);
+    assert.equal(log.durability.isDue, false);
+    append(log);
+    assert.deepEqual([log.durability.isDue, log.recoveryPoint], [true, 0]);
+    await log.durability.settled();
     assert.equal(log.recoveryPoint, 2);
   });
 
-  it('by flush.messages is started by a duplicate whose original is not on the disk', async () => {
+  it('by flush.messages starts when that setting is lowered, and reports its end', async () => {
     const { log } = await openLog();
-    const batch = { producerId: 1n, baseSequence: 0 };
-    append(log, batch);
+    append(log);
+    await log.writes.settled();
+    const reported = new Promise<void>((resolve) => (log.writes.onProgress = resolve));
     log.updateConfig(logConfig({ flushMessages: 1 }));
-    const { flushed } = append(log, batch);
-    assert.deepEqual([log.logEndOffset, log.recoveryPoint], [1, 0]);
-    await flushed;
-    assert.equal(log.recoveryPoint, 1);
-    assert.equal(append(log, batch).flushed, undefined);
+    assert.deepEqual([log.durability.isDue, log.recoveryPoint], [true, 0]);
+    await reported;
+    assert.deepEqual([log.durability.isDue, log.recoveryPoint], [false, 1]);
+  });
+
+  it('by flush.messages fails if the log is closed first', async () => {
+    const { log } = await openLog({ flushMessages: 1 });
+    append(log);
+    const settled = log.durability.settled();
+    log.abandon();
+    await assert.rejects(settled, { error: 'KAFKA_STORAGE_ERROR' });
   });
 
   it('does not count what a truncation took away meanwhile', async () => {

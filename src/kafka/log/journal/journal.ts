@@ -1,0 +1,295 @@
+import { mapConcurrently } from '../../../base/concurrency-limiter.ts';
+import { Fifo } from '../../../base/fifo.ts';
+import type { Summary } from '../../../base/summary.ts';
+import type { Env } from '../../../env/env.ts';
+import type { Timer } from '../../../env/timers.ts';
+import type { DescriptorRetry } from '../common/descriptor-retry.ts';
+import type { DirectoryEntries } from '../common/directory-entries.ts';
+import type { DiskSpace } from '../common/disk-space.ts';
+import type { LogDirFailures } from '../common/log-dir-failures.ts';
+import { LogError } from '../common/log-error.ts';
+import type { SyncProgress } from '../common/sync-progress.ts';
+import { JournalFile } from './journal-file.ts';
+import {
+  COMMIT_HEADER_BYTES,
+  entryBytes,
+  type JournalEntry,
+  MAX_COMMITS_IN_FLIGHT,
+} from './journal-format.ts';
+
+/** From this size on, writing an append twice costs more than a sync of its segment. */
+const LARGE_APPEND_BYTES = 256 * 1024;
+/** Bounds the memory on a slow or stalled disk. */
+const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+/** Logs that a checkpoint or a replay syncs at a time. */
+export const CONCURRENT_SYNCS = 3;
+
+export interface JournalLimits {
+  /** The size of each of the two files. */
+  readonly fileBytes: number;
+  /** The files are replaced after this time, so that they keep no deleted records for long. */
+  readonly fileAgeMs: number;
+}
+
+export const JOURNAL_LIMITS: JournalLimits = { fileBytes: 32 * 1024 * 1024, fileAgeMs: 120_000 };
+
+export interface JournaledLog {
+  /** The change of {@link DirectoryEntries} that gave the log's directory its name. */
+  readonly nameChange: number;
+  /** Resolves when the segments have all of the log's entries durably, or the log was removed. */
+  syncSegments(): Promise<void>;
+  /** Called when the log's entries cannot be committed for now. */
+  journalBlocked(): void;
+}
+
+export interface JournalDependencies {
+  readonly env: Env;
+  readonly limits: JournalLimits;
+  readonly failures: LogDirFailures;
+  readonly descriptorRetry: DescriptorRetry;
+  readonly space: DiskSpace;
+  readonly names: DirectoryEntries;
+  readonly progress: SyncProgress;
+  readonly flushMs: Summary;
+  readonly writeRecoveryPoints: () => Promise<void>;
+}
+
+interface Queued {
+  readonly entry: JournalEntry;
+  readonly bytes: number;
+  readonly log: JournaledLog | undefined;
+  readonly done: (isCommitted: boolean) => void;
+}
+
+/**
+ * The write-ahead journal of a log directory. The entries of one turn form a commit, which one write makes durable.
+ *
+ * Commits go to the current file. When it is full, the other file takes over, and a checkpoint syncs the logs of the full one.
+ * That file is then the spare, and is reused next. After a disk error, the log directory is offline and nothing completes.
+ */
+export class Journal {
+  private readonly deps: JournalDependencies;
+  private readonly logDir: string;
+  private readonly files = new Set<JournalFile>();
+  private current: JournalFile | undefined;
+  private spare: JournalFile | undefined;
+  /** The logs with entries in the current file. */
+  private logs = new Set<JournaledLog>();
+  private readonly queue = new Fifo<Queued>();
+  private queuedBytes = 0;
+  private lastSequence = 0;
+  private lastDurable = 0;
+  private firstNeeded = 1;
+  /** Resolves when all commits so far have completed. */
+  private commits: Promise<void> = Promise.resolve();
+  /** Called when a commit has stored `firstNeeded`. */
+  private onCheckpointStored: (() => void) | undefined;
+  /** The last change of a name that the next commit depends on. */
+  private nameChange = 0;
+  private preparing: Promise<void> | undefined;
+  private checkpointing: Promise<void> | undefined;
+  private expiry: Timer | undefined;
+  private isExpired = false;
+  private isScheduled = false;
+  /** The steps that wait for a file descriptor. */
+  private blockedSteps = 0;
+  private isStopped = false;
+
+  constructor(deps: JournalDependencies) {
+    this.deps = deps;
+    this.logDir = deps.space.logDir;
+  }
+
+  /** If not, the append's segment must be synced instead. */
+  accepts(bytes: number): boolean {
+    const { env, limits } = this.deps;
+    if (env.disk.isInMemory === true || this.isStopped || this.blockedSteps > 0) return false;
+    return bytes < Math.min(LARGE_APPEND_BYTES, limits.fileBytes / 2) && this.queuedBytes < MAX_QUEUED_BYTES;
+  }
+
+  /** `done` is called in the order of the entries, with false if the journal has stopped. */
+  add(entry: JournalEntry, log: JournaledLog | undefined, done: (isCommitted: boolean) => void): void {
+    const bytes = entryBytes(entry);
+    this.queue.push({ entry, bytes, log, done });
+    this.queuedBytes += bytes;
+    this.nameChange = Math.max(this.nameChange, log?.nameChange ?? 0);
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.deps.env.timers.soon(() => {
+      this.isScheduled = false;
+      this.work();
+    });
+  }
+
+  /** Resolves when no replay can restore a log's records from a position on. The default is all of them. */
+  async truncate(name: string, segmentBaseOffset = 0, position = 0): Promise<void> {
+    const isEmpty = this.files.size + this.queue.length === 0 && this.checkpointing === undefined;
+    if (isEmpty || this.isStopped) return;
+    const offsets = { startOffset: 0, endOffset: 0, durableOffset: 0 };
+    const entry = { name, topicId: '', segmentBaseOffset, position, records: Buffer.alloc(0), ...offsets };
+    await new Promise((resolve) => this.add(entry, undefined, resolve));
+  }
+
+  /** Starts all that can start now. */
+  private work(): void {
+    while (!this.isStopped && this.preparing === undefined) {
+      const file = this.current;
+      const next = this.queue.peek();
+      if (this.isExpired && this.checkpointing === undefined && file !== undefined)
+        this.retire(file, 'remove');
+      else if (next === undefined && this.onCheckpointStored === undefined) return;
+      else if (file === undefined || !this.deps.names.isDurable(this.nameChange))
+        this.preparing = this.inBackground(this.prepare(), () => (this.preparing = undefined));
+      else if (file.isGrowing || this.lastSequence - this.lastDurable === MAX_COMMITS_IN_FLIGHT) return;
+      else if (this.fits(file, COMMIT_HEADER_BYTES) || this.onCheckpointStored !== undefined)
+        this.commit(file);
+      else if (this.checkpointing === undefined) this.retire(file, 'reuse');
+      else return;
+    }
+  }
+
+  /** Whether the next entry fits into a commit that has `length` bytes so far. An empty file takes any one entry. */
+  private fits(file: JournalFile, length: number): boolean {
+    const next = this.queue.peek();
+    if (next === undefined) return false;
+    return length + next.bytes <= file.room || (file.position === 0 && length === COMMIT_HEADER_BYTES);
+  }
+
+  /** Creates the current file if there is none. A replay must be able to find that file and the logs. */
+  private async prepare(): Promise<void> {
+    const { env, space, limits, names, progress } = this.deps;
+    await this.step('create its journal', () =>
+      progress.during(async () => {
+        if (this.current === undefined) {
+          this.current = await JournalFile.create(env, space, limits.fileBytes);
+          this.files.add(this.current);
+          this.nameChange = names.changed();
+        }
+        await names.sync();
+      }),
+    );
+    const expire = (): void => {
+      this.isExpired = true;
+      this.work();
+    };
+    if (!this.isStopped) this.expiry ??= env.timers.after(limits.fileAgeMs, expire, { inBackground: true });
+  }
+
+  private commit(file: JournalFile): void {
+    const { env, failures, progress, flushMs } = this.deps;
+    const taken: Queued[] = [];
+    let length = COMMIT_HEADER_BYTES;
+    while (this.fits(file, length)) {
+      const queued = this.queue.shift() as Queued;
+      taken.push(queued);
+      length += queued.bytes;
+      this.queuedBytes -= queued.bytes;
+      if (queued.log !== undefined) this.logs.add(queued.log);
+    }
+    const { firstNeeded, lastDurable, onCheckpointStored } = this;
+    const header = { sequence: ++this.lastSequence, firstNeeded, lastDurable };
+    this.onCheckpointStored = undefined;
+    const beganMs = env.clock.monotonicMs();
+    const entries = taken.map(({ entry }) => entry);
+    const written = progress
+      .during(() => file.commit(header, entries, length))
+      .catch((error: unknown) => this.fail(failures.translate(this.logDir, 'write its journal', error)));
+    this.commits = Promise.all([written, this.commits]).then(() => {
+      const isCommitted = !failures.isOffline(this.logDir);
+      this.lastDurable = header.sequence;
+      flushMs.add(env.clock.monotonicMs() - beganMs);
+      this.work();
+      for (const { done } of taken) done(isCommitted);
+      onCheckpointStored?.();
+    });
+  }
+
+  /** Ends the commits to the current file, and starts its checkpoint. */
+  private retire(file: JournalFile, then: 'reuse' | 'remove'): void {
+    const { spare } = this;
+    this.spare = undefined;
+    this.current = then === 'reuse' ? spare : undefined;
+    if (then === 'remove') {
+      this.expiry = undefined;
+      this.isExpired = false;
+    }
+    const checkpoint = async (): Promise<void> => {
+      const { logs, lastSequence } = this;
+      this.logs = new Set();
+      if (then === 'remove' && spare !== undefined) await this.remove(spare);
+      await this.checkpoint(logs, lastSequence);
+      if (then === 'remove') return this.remove(file);
+      file.position = 0;
+      this.spare = file;
+    };
+    this.checkpointing = this.inBackground(checkpoint(), () => (this.checkpointing = undefined));
+  }
+
+  /** Resolves when no replay needs the commits up to a sequence number, which have entries of these logs. */
+  private async checkpoint(logs: ReadonlySet<JournaledLog>, sequence: number): Promise<void> {
+    const what = 'sync the logs of its journal';
+    await mapConcurrently([...logs], CONCURRENT_SYNCS, (log) => this.step(what, () => log.syncSegments()));
+    // This also syncs the log directory, so a removed log cannot return without its records.
+    await this.step(what, this.deps.writeRecoveryPoints);
+    this.firstNeeded = sequence + 1;
+    // The newest commit must not name a missing one as needed, which would count as damage.
+    if (this.lastSequence > sequence && !this.isStopped) {
+      await new Promise<void>((resolve) => {
+        this.onCheckpointStored = resolve;
+        this.work();
+      });
+    } else await this.commits;
+  }
+
+  private remove(file: JournalFile): Promise<void> {
+    return this.step('remove its journal', async () => {
+      await file.remove(this.deps.env);
+      await this.deps.names.sync();
+      this.files.delete(file);
+    });
+  }
+
+  /** Runs disk calls that may have to wait for a file descriptor. Meanwhile, the logs sync their own segments. */
+  private async step(what: string, calls: () => Promise<void>): Promise<void> {
+    const { failures, descriptorRetry } = this.deps;
+    let attempts = 0;
+    const attempt = async (): Promise<void> => {
+      if (this.isStopped) throw new JournalStopped();
+      try {
+        await failures.guardRepeatableAsync(this.logDir, what, calls);
+      } catch (error) {
+        if (attempts++ === 0) this.blockedSteps += 1;
+        for (const { log } of this.queue.toArray()) log?.journalBlocked();
+        throw error;
+      }
+    };
+    await descriptorRetry.run(attempt).finally(() => {
+      if (attempts > 0) this.blockedSteps -= 1;
+    });
+  }
+
+  private async inBackground(work: Promise<void>, end: () => void): Promise<void> {
+    await work.catch((error: unknown) => this.fail(error));
+    end();
+    this.work();
+  }
+
+  /** The log directory has gone offline and logged the cause, or the broker is stopping. */
+  private fail(error: unknown): void {
+    if (!(error instanceof LogError || error instanceof JournalStopped)) throw error;
+    this.isStopped = true;
+  }
+
+  /** Commits nothing more, and closes the files. They stay on disk, because the logs may not be synced. */
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    this.expiry?.cancel();
+    this.onCheckpointStored?.();
+    await this.commits;
+    for (const { done } of this.queue.drain()) done(false);
+    await Promise.all([this.preparing, this.checkpointing]);
+    for (const file of this.files) file.close();
+  }
+}
+
+class JournalStopped extends Error {}

@@ -1,0 +1,199 @@
+import { basename } from 'node:path';
+import type { LogConfig } from '../common/log-config.ts';
+import { LogError, storageError } from '../common/log-error.ts';
+import type { LogOffsetMetadata } from '../common/log-types.ts';
+import type { Journal, JournaledLog } from '../journal/journal.ts';
+import type { Segments } from '../segment/segments.ts';
+import type { LogContext } from './log-context.ts';
+import type { LogFlusher } from './log-flusher.ts';
+import type { LogWrites } from './log-writes.ts';
+
+const NO_RECORDS = Buffer.alloc(0);
+
+/** What {@link LogDurability} needs of its log. */
+export interface DurableLog {
+  readonly logDir: string;
+  readonly directory: string;
+  /** The name of the directory. Undefined unless it is the partition's, so that a replay finds it. */
+  readonly currentName: string | undefined;
+  readonly topicId: string | undefined;
+  readonly config: LogConfig;
+  readonly segments: Segments;
+  readonly logEnd: LogOffsetMetadata;
+  readonly truncations: number;
+  readonly flusher: LogFlusher;
+  readonly writes: LogWrites;
+}
+
+/**
+ * Makes a log's appends durable as `flush.messages` requires: through the journal if that is 1 and the journal accepts them,
+ * and otherwise by a flush of the segments. An append counts once it and all earlier ones are durable in either way.
+ */
+export class LogDurability implements JournaledLog {
+  /** Everything below this survives a power failure. */
+  end: LogOffsetMetadata;
+  private readonly context: LogContext;
+  private readonly log: DurableLog;
+  private readonly journal: Journal;
+  /** The end of the last append that the journal has committed. */
+  private committed: LogOffsetMetadata;
+  /** The appends from this offset on are all in the journal. */
+  private journaledFrom: number;
+  /** The next append must wait for a flush, or a replay could take the truncated records for another program's. */
+  private wasTruncated = false;
+  private hasBypassed = false;
+  private isFlushing = false;
+  private isStopped = false;
+  private readonly waiters: (() => void)[] = [];
+
+  constructor(context: LogContext, log: DurableLog) {
+    this.context = context;
+    this.log = log;
+    this.journal = context.journalOf(log.logDir);
+    this.end = log.flusher.syncedEnd;
+    this.committed = this.end;
+    this.journaledFrom = log.logEnd.messageOffset;
+  }
+
+  /** Whether `flush.messages` requires more records to be durable than are. */
+  get isDue(): boolean {
+    const { logEnd, config } = this.log;
+    return logEnd.messageOffset - this.end.messageOffset >= config.flushMessages;
+  }
+
+  get nameChange(): number {
+    return this.log.flusher.nameChange;
+  }
+
+  /** Resolves when nothing is due any more. Throws KAFKA_STORAGE_ERROR if the log is closed first. */
+  async settled(): Promise<void> {
+    this.flushIfDue();
+    while (this.isDue) {
+      if (this.isStopped) throw storageError(`the log in ${this.log.directory} is closed`);
+      await new Promise<void>((resolve) => this.waiters.push(resolve));
+    }
+  }
+
+  /** Called after an append. The log previously ended at `before`. */
+  appended(records: Buffer, before: LogOffsetMetadata): void {
+    const { logEnd, truncations, segments } = this.log;
+    if (!this.wasTruncated && segments.active.hasDurableName && this.canJournal(records)) {
+      this.addEntry(records, before, (isCommitted) => {
+        if (!isCommitted || truncations !== this.log.truncations) return;
+        this.committed = logEnd;
+        this.advance();
+      });
+    } else {
+      this.journaledFrom = logEnd.messageOffset;
+      this.wasTruncated = false;
+      this.hasBypassed = true;
+    }
+    this.flushIfDue();
+  }
+
+  private canJournal(records: Buffer): boolean {
+    const { config, currentName } = this.log;
+    return config.flushMessages === 1 && currentName !== undefined && this.journal.accepts(records.length);
+  }
+
+  private addEntry(records: Buffer, before: LogOffsetMetadata, done: (isCommitted: boolean) => void): void {
+    const { currentName = '', topicId = '', logEnd } = this.log;
+    const entry = {
+      name: currentName,
+      topicId,
+      segmentBaseOffset: before.segmentBaseOffset,
+      position: before.positionInSegment,
+      startOffset: before.messageOffset,
+      endOffset: logEnd.messageOffset,
+      durableOffset: this.end.messageOffset,
+      records,
+    };
+    this.journal.add(entry, this, done);
+  }
+
+  /**
+   * Called after a truncation. Resolves when no replay can restore the removed records. The entries of a flushed segment are
+   * all voided, because compaction may have moved its batches.
+   */
+  truncated(isSegmentFlushed: boolean): Promise<void> {
+    const { logEnd, directory } = this.log;
+    if (this.end.messageOffset >= logEnd.messageOffset) this.end = logEnd;
+    this.committed = this.end;
+    this.journaledFrom = logEnd.messageOffset;
+    this.wasTruncated = true;
+    this.review();
+    const position = isSegmentFlushed ? 0 : logEnd.positionInSegment;
+    return this.journal.truncate(basename(directory), logEnd.segmentBaseOffset, position);
+  }
+
+  journalBlocked(): void {
+    this.journaledFrom = this.log.logEnd.messageOffset;
+    this.flushIfDue();
+  }
+
+  async syncSegments(): Promise<void> {
+    if (!this.isStopped) await this.log.flusher.flush();
+  }
+
+  private get needsFlush(): boolean {
+    return this.log.flusher.recoveryPoint < this.journaledFrom && this.isDue && !this.isStopped;
+  }
+
+  /** Called when more or fewer records may be due than before, without an append. */
+  review(): void {
+    this.flushIfDue();
+    this.wake();
+  }
+
+  /** Starts a flush if one is due for records that the journal does not have. */
+  private flushIfDue(): void {
+    if (this.isFlushing || !this.needsFlush) return;
+    this.isFlushing = true;
+    this.flushWhileNeeded().catch((error: unknown) => {
+      // The directory is offline and has logged the cause, or the broker is stopping.
+      if (!(error instanceof LogError)) throw error;
+      this.stop();
+    });
+  }
+
+  private async flushWhileNeeded(): Promise<void> {
+    while (this.needsFlush) {
+      await this.context.descriptorRetry.run(() => this.syncSegments());
+      // An empty entry tells recovery that damage in these records is no torn write.
+      if (this.hasBypassed && !this.isStopped && this.canJournal(NO_RECORDS))
+        this.addEntry(NO_RECORDS, this.log.logEnd, () => undefined);
+      this.hasBypassed = this.needsFlush;
+    }
+    this.isFlushing = false;
+  }
+
+  /** Called when the journal or a flush has made progress. */
+  advance(): void {
+    const { flusher, writes } = this.log;
+    const { syncedEnd } = flusher;
+    const isJournaled = syncedEnd.messageOffset >= this.journaledFrom;
+    const end = isJournaled && isAfter(this.committed, syncedEnd) ? this.committed : syncedEnd;
+    if (this.isStopped || !isAfter(end, this.end)) return;
+    this.end = end;
+    this.wake();
+    writes.onProgress?.();
+  }
+
+  /** Called when the log is closed or removed. */
+  stop(): void {
+    this.isStopped = true;
+    this.wake();
+  }
+
+  /** Makes the callers of {@link LogDurability.settled} look again. */
+  private wake(): void {
+    if (this.waiters.length === 0) return;
+    for (const resolve of this.waiters.splice(0)) resolve();
+  }
+}
+
+/** A roll changes the segment without changing the offset. */
+function isAfter(a: LogOffsetMetadata, b: LogOffsetMetadata): boolean {
+  if (a.messageOffset !== b.messageOffset) return a.messageOffset > b.messageOffset;
+  return a.segmentBaseOffset > b.segmentBaseOffset;
+}

@@ -1,0 +1,108 @@
+import { mapConcurrently } from '../../../base/concurrency-limiter.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { isError } from '../../../base/realm.ts';
+import type { Disk } from '../../../env/disk.ts';
+import type { Env } from '../../../env/env.ts';
+import { openAsync } from '../../../env/off-thread.ts';
+import { runAsync } from '../common/file-io.ts';
+import { FileSuffix, offsetFileName, offsetOfFileName } from '../common/file-names.ts';
+import { isFailedRead } from '../common/log-error.ts';
+import { CONCURRENT_SYNCS } from '../journal/journal.ts';
+import { journalFilesIn } from '../journal/journal-files.ts';
+import type { JournalEntry } from '../journal/journal-format.ts';
+import { readPartitionMetadata } from '../local/partition-metadata.ts';
+import { RollMarkers } from '../local/roll-markers.ts';
+import { readJournal } from './journal-reader.ts';
+import { SegmentReplay } from './segment-replay.ts';
+
+/**
+ * Writes the journal's records to their segments and syncs those. It creates no file and changes no intact batch, so it can be
+ * repeated. Returns the offset below which each log is synced, by the name of its directory.
+ */
+export async function replayJournal({ disk, log }: Env, logDir: string): Promise<Map<string, number>> {
+  const synced = new Map<string, number>();
+  const files = journalFilesIn(disk, logDir);
+  if (files.size === 0) return synced;
+  const logs = readJournal(disk, files);
+  if (logs === undefined) {
+    log.error(
+      `The journal of ${logDir} is damaged, and is not replayed. If the host has lost power, the newest records of its ` +
+        'logs may be lost here. Replicas fetch them again from their leaders',
+    );
+    return synced;
+  }
+  log.info(`Replaying the journal of ${logDir} into ${logs.size} logs`);
+  const changed: string[] = [];
+  await mapConcurrently([...logs], CONCURRENT_SYNCS, async ([name, entries]) => {
+    const { syncedOffset, hasOtherRecords } = await replayLog(disk, `${logDir}/${name}`, entries);
+    synced.set(name, syncedOffset);
+    if (hasOtherRecords) changed.push(name);
+  });
+  if (changed.length > 0) {
+    log.warn(
+      `${changed.length} logs in ${logDir} have other records than its journal, so another program has written to them ` +
+        'since this broker stopped. Their segments are kept as they are',
+      { first: changed[0] },
+    );
+  }
+  return synced;
+}
+
+async function replayLog(
+  disk: Disk,
+  directory: string,
+  entries: readonly JournalEntry[],
+): Promise<Pick<SegmentReplay, 'syncedOffset' | 'hasOtherRecords'>> {
+  let result = { syncedOffset: 0, hasOtherRecords: false };
+  if (disk.stat(directory)?.kind !== 'directory') return result;
+  const storedId = topicIdIn(disk, directory);
+  const ofTopic = entries.filter(({ topicId }) => topicId === '' || topicId === (storedId ?? topicId));
+  for (const [baseOffset, maxBytes] of unflushedSegments(disk, directory)) {
+    const own = ofTopic.filter(
+      (entry) => entry.segmentBaseOffset === baseOffset && entry.position + entry.records.length <= maxBytes,
+    );
+    if (own.length === 0) continue;
+    const file = await openAsync(
+      disk,
+      `${directory}/${offsetFileName(baseOffset, FileSuffix.log)}`,
+      'update',
+    );
+    try {
+      const replay = new SegmentReplay(file, result.syncedOffset);
+      const isComplete = await runAsync(replay.write(own));
+      await file.sync();
+      result = replay;
+      if (!isComplete) break;
+    } finally {
+      file.close();
+    }
+  }
+  return result;
+}
+
+/** Loading reports a file that cannot be read. Its log must have all records once that file is repaired. */
+function topicIdIn(disk: Disk, directory: string): string | undefined {
+  try {
+    return readPartitionMetadata(disk, directory);
+  } catch (error) {
+    if (error instanceof MalformedError || (isError(error) && isFailedRead(error))) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The base offsets and largest sizes of the segments that may lack records, oldest first. A full segment without a roll marker
+ * was flushed or has been loaded by Apache's broker, and may have been compacted since.
+ */
+function unflushedSegments(disk: Disk, directory: string): [number, number][] {
+  const names = disk.list(directory);
+  const markers = new RollMarkers(disk, directory);
+  const bases = names
+    .filter((name) => !markers.load(name) && name.endsWith(FileSuffix.log))
+    .flatMap((name) => offsetOfFileName(name) ?? []);
+  const sizes = bases.map((baseOffset, index): [number, number] => {
+    const next = bases[index + 1];
+    return [baseOffset, next === undefined ? Number.POSITIVE_INFINITY : markers.bytesBefore(next)];
+  });
+  return sizes.filter(([, maxBytes]) => maxBytes > 0);
+}
