@@ -337,21 +337,29 @@ export function brokenDisks(hosts: readonly SimHost[]): Fault {
   };
 }
 
-/** One sync of a segment or a journal fails. Its bytes stay readable until a power loss, but no later sync writes them. */
-export function failedSyncs(hosts: readonly SimHost[]): Fault {
+/**
+ * One sync of a segment or a journal fails. Its bytes stay readable until a power loss, but no later sync writes them. A
+ * restart brings the log directory back.
+ */
+export function failedSyncs(servers: readonly AnyServer[]): Fault {
   return {
     name: 'failed fsync',
     strike(random) {
-      const faults = pick(random, hosts)?.disk.faults;
-      if (faults === undefined) return undefined;
-      const names = pick(random, [/\.log$/, /\.journal$/]);
+      const server = pick(random, runningOf(servers));
+      if (server === undefined) return undefined;
+      const { faults } = server.host.disk;
+      const suffix = random.chance(0.5) ? '.log' : '.journal';
+      let hasFailed = false;
       faults.failsSync = (path) => {
-        if (names?.test(path) !== true) return false;
-        faults.failsSync = undefined;
+        if (hasFailed || !path.endsWith(suffix)) return false;
+        hasFailed = true;
         return true;
       };
       return () => {
         faults.failsSync = undefined;
+        if (!hasFailed) return;
+        server.kill();
+        server.bringUp();
       };
     },
   };

@@ -289,7 +289,7 @@ class SingleBrokerRun implements SystemRun {
       lostResponses(sim, [zookeeper.name, broker.name], names),
       stalledDisks(hosts),
       descriptorExhaustion(hosts),
-      ...(this.durability === 'power losses, each record flushed' ? [failedSyncs([broker.host])] : []),
+      ...(this.durability === 'power losses, each record flushed' ? [failedSyncs([broker])] : []),
     ];
   }
 

@@ -5,6 +5,7 @@ import {
   descriptorExhaustion,
   endsWithinDiskCalls,
   type Fault,
+  failedSyncs,
   fullDisks,
   isolations,
   jointPowerLosses,
@@ -91,6 +92,7 @@ export function clusterFaults(parts: {
     lostResponses(sim, brokerNames, names),
     stalledDisks(hosts),
     descriptorExhaustion(hosts),
+    ...(durability === 'power losses, each record flushed' ? [failedSyncs(brokers)] : []),
     unwritableDirectories(
       zooKeepers.map(({ host }) => host),
       [ZK_DATA_DIR, `${ZK_DATA_DIR}/version-2`],
