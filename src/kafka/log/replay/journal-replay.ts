@@ -40,8 +40,8 @@ export async function replayJournal({ disk, log }: Env, logDir: string): Promise
   });
   if (changed.length > 0) {
     log.warn(
-      `${changed.length} logs in ${logDir} have other records than its journal, so another program has written to them ` +
-        'since this broker stopped. Their segments are kept as they are',
+      `${changed.length} logs in ${logDir} have other records than its journal, and keep them. This is normal if another ` +
+        'broker has used the directory since, or the crash has interrupted a truncation',
       { first: changed[0] },
     );
   }

@@ -1,0 +1,377 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { SimFile } from '../../../../src/env/sim/sim-file.ts';
+import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
+import { Simulation } from '../../../../src/env/sim/simulation.ts';
+import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
+import { JOURNAL_LIMITS } from '../../../../src/kafka/log/journal/journal.ts';
+import type { LogManager } from '../../../../src/kafka/log/log-manager.ts';
+import type { LogManagerOptions } from '../../../../src/kafka/log/log-manager-options.ts';
+import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
+import { dataOf, keyedBatch } from '../../../support/kafka/compaction.ts';
+import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
+
+const TOPIC_ID = 'QLqWiat0RLeviCrrsGBWGA';
+const SEGMENT = '/data/orders-0/00000000000000000000.log';
+const LARGE = 'x'.repeat(300_000);
+
+class Bed {
+  readonly sim = new Simulation({ seed: 1 });
+  readonly host: SimHost = this.sim.host('broker');
+  /** The paths of the files that were synced. */
+  readonly syncs: string[] = [];
+  config: Partial<LogConfig> = { flushMessages: 1 };
+  options: Partial<LogManagerOptions> = {};
+  private running: LogManager | undefined;
+
+  constructor() {
+    this.failSyncs(() => false);
+  }
+
+  get manager(): LogManager {
+    return this.running ?? assert.fail('not started');
+  }
+
+  failSyncs(fails: (path: string) => boolean): void {
+    this.host.disk.faults.failsSync = (path) => this.syncs.push(path) > 0 && fails(path);
+  }
+
+  async start(): Promise<void> {
+    if (!this.host.isUp) this.host.restart();
+    const configFor = () => logConfig(this.config);
+    this.running = await loadedManager(this.host.env, { configFor, ...this.options });
+  }
+
+  async log(partition = 0, topicId = TOPIC_ID): Promise<UnifiedLog> {
+    const [id, options] = [
+      { topic: 'orders', partition },
+      { isNew: true, topicId },
+    ];
+    await this.manager.forgetEarlier(id);
+    await this.manager.createAsync(id, options, () => true);
+    return this.manager.getOrCreate(id, options);
+  }
+
+  /** Appends a batch for each value, and waits until a response could be sent. */
+  async write(log: UnifiedLog, values: readonly string[], leaderEpoch = 0): Promise<void> {
+    for (const value of values) log.appendAsLeader(keyedBatch({ records: [['k', value]] }), leaderEpoch);
+    await Promise.all([log.writes.settled(), log.durability.settled()]);
+  }
+
+  async values(topicId = TOPIC_ID): Promise<string[]> {
+    return dataOf(await this.log(0, topicId)).map((record) => record.replace(/^\d+ k=/, '').slice(0, 5));
+  }
+
+  file(path: string): SimFile {
+    return this.host.disk.tree.file(path) ?? assert.fail(`no ${path}`);
+  }
+
+  get journalPaths(): string[] {
+    return [...this.host.disk.tree.files('/data')].map(([path]) => path).filter((path) => /write-ahead/.test(path));
+  }
+
+  /** A power failure that keeps nothing of the segments but what was synced. */
+  losePower(): void {
+    for (const [path, file] of this.host.disk.tree.files('/data'))
+      if (path.endsWith('.log')) file.failSync(file.changeCount);
+    this.host.crash();
+  }
+
+  flipBit(path: string, position: number): void {
+    const [file, byte] = [this.file(path), Buffer.alloc(1)];
+    file.read(byte, position);
+    file.write(Buffer.of(byte.readUInt8() ^ 1), position);
+    file.sync(file.changeCount);
+  }
+
+  /** Runs a broker that does not know the journal, and kills it. */
+  async asOtherProgram(work: () => Promise<unknown>): Promise<void> {
+    const { disk } = this.host;
+    const journal = this.journalPaths.map((path) => ({ kind: 'put' as const, path, file: this.file(path) }));
+    for (const { path } of journal) disk.change({ kind: 'remove', path });
+    this.config = {};
+    await this.start();
+    await work();
+    this.host.kill();
+    this.config = { flushMessages: 1 };
+    for (const change of journal) disk.change(change);
+  }
+
+  get problems(): string[] {
+    return this.sim.logLines.filter(({ level }) => level === 'error').map(({ text }) => text);
+  }
+}
+
+function test(name: string, body: (bed: Bed, log: UnifiedLog) => Promise<void>, prepare?: (bed: Bed) => void) {
+  it(name, async () => {
+    const bed = new Bed();
+    prepare?.(bed);
+    await bed.sim.run(async () => {
+      await bed.start();
+      await body(bed, await bed.log());
+    });
+  });
+}
+
+describe('the journal', () => {
+  test('appears with the first write, and a clean stop removes it', async (bed, log) => {
+    assert.deepEqual(bed.journalPaths, []);
+    await bed.write(log, ['a']);
+    assert.equal(bed.journalPaths.length, 1);
+    await bed.manager.shutdown();
+    assert.deepEqual(bed.journalPaths, []);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+  });
+
+  for (const stop of ['none', 'clean', 'kill'] as const) {
+    test(`makes the first appends to 20 logs durable with one sync (stop: ${stop})`, async (bed) => {
+      const open = () => Promise.all(Array.from({ length: 20 }, (_, partition) => bed.log(partition)));
+      const created = await open();
+      if (stop !== 'none') {
+        await Promise.all(created.slice(10).map((log) => bed.write(log, ['a'])));
+        if (stop === 'clean') await bed.manager.shutdown();
+        bed.host.kill();
+        await bed.start();
+      }
+      const logs = await open();
+      bed.syncs.length = 0;
+      await Promise.all(logs.map((log) => bed.write(log, ['b'])));
+      assert.deepEqual(
+        bed.syncs.filter((path) => /\.(log|journal)$/.test(path)),
+        bed.journalPaths,
+      );
+    });
+  }
+
+  test(
+    'is not used with another flush.messages',
+    async (bed, log) => {
+      await bed.write(log, ['a', 'b']);
+      assert.deepEqual([log.recoveryPoint, bed.journalPaths], [2, []]);
+    },
+    (bed) => Object.assign(bed.config, { flushMessages: 2 }),
+  );
+
+  test('does not get a large append, and later ones wait for its sync', async (bed, log) => {
+    await bed.write(log, [LARGE, 'a']);
+    assert.ok(bed.journalPaths.every((path) => bed.file(path).size < LARGE.length));
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['xxxxx', 'a']);
+  });
+
+  test(
+    'reuses two files of a limited size',
+    async (bed, log) => {
+      const [seen, values] = [new Set<string>(), Array.from({ length: 50 }, (_, index) => String(index))];
+      for (const value of values) {
+        await bed.write(log, [value]);
+        for (const path of bed.journalPaths) seen.add(path);
+      }
+      assert.deepEqual(
+        Array.from(seen, (path) => bed.file(path).size),
+        [32_768, 32_768],
+      );
+      bed.losePower();
+      await bed.start();
+      assert.deepEqual([await bed.values(), bed.problems], [values, []]);
+    },
+    (bed) => Object.assign(bed.options, { journalLimits: { ...JOURNAL_LIMITS, fileBytes: 32_768 } }),
+  );
+
+  test('keeps no record for more than about two minutes, also while other logs are written', async (bed, log) => {
+    await bed.write(log, ['secret']);
+    await bed.manager.delete(log.topicPartition);
+    const other = await bed.log(1);
+    for (let seconds = 0; seconds < 125; seconds += 5) {
+      await bed.write(other, ['a']);
+      await bed.sim.advance(5000);
+    }
+    assert.equal(bed.journalPaths.length, 1);
+    assert.ok(bed.journalPaths.every((path) => !bed.host.env.disk.readFile(path).includes('secret')));
+    await bed.sim.advance(125_000);
+    assert.deepEqual([bed.journalPaths, other.recoveryPoint], [[], other.logEndOffset]);
+  });
+
+  test('lets the logs sync their segments while no file can be opened', async (bed, log) => {
+    await bed.write(log, ['a']);
+    await bed.sim.advance(125_000);
+    bed.host.disk.faults.outOfDescriptors = true;
+    await bed.write(log, ['b']);
+    await bed.write(log, ['c']);
+    assert.equal(log.recoveryPoint, 3);
+    bed.host.disk.faults.outOfDescriptors = false;
+    await bed.sim.advance(1000);
+    await bed.write(log, ['d']);
+    assert.equal(log.recoveryPoint, 3);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a', 'b', 'c', 'd']);
+  });
+
+  test('holds at most 8 MiB for a stalled disk', async (bed, log) => {
+    await bed.write(log, ['a']);
+    const resume = bed.host.disk.stall();
+    const written = bed.write(log, Array(200).fill('x'.repeat(100_000)));
+    await bed.sim.advance(1000);
+    assert.equal(bed.manager.stalledMs('/data'), 1000);
+    resume();
+    await written;
+    assert.ok(bed.journalPaths.every((path) => bed.file(path).size < 10 * 1024 * 1024));
+    assert.deepEqual([log.recoveryPoint, bed.manager.stalledMs('/data') < 10], [201, true]);
+  });
+});
+
+describe('a replay', () => {
+  test('restores records that the checkpointed recovery point has not covered', async (bed, log) => {
+    await bed.write(log, ['a', 'b']);
+    await bed.manager.checkpoints.writeAll();
+    assert.match(String(bed.host.env.disk.readFile('/data/recovery-point-offset-checkpoint')), /orders 0 0\n/);
+    bed.losePower();
+    assert.equal(bed.file(SEGMENT).size, 0);
+    await bed.start();
+    assert.deepEqual([await bed.values(), bed.journalPaths], [['a', 'b'], []]);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a', 'b']);
+  });
+
+  for (const [what, position] of Object.entries({ 'base offset': 7, length: 11, record: 65 })) {
+    test(`repairs a damaged ${what}`, async (bed, log) => {
+      await bed.write(log, ['a', 'b']);
+      bed.host.kill();
+      bed.flipBit(SEGMENT, position);
+      await bed.start();
+      assert.deepEqual([await bed.values(), bed.problems], [['a', 'b'], []]);
+    });
+  }
+
+  test('tells recovery that damage in a large append is no torn write', async (bed, log) => {
+    await bed.write(log, [LARGE, LARGE]);
+    await bed.sim.advance(100);
+    bed.host.kill();
+    bed.flipBit(SEGMENT, 1000);
+    await bed.start();
+    const { logEndOffset, damage } = await bed.log();
+    assert.deepEqual([logEndOffset, damage?.firstOffset], [2, 0]);
+  });
+
+  test('does not restore truncated records', async (bed, log) => {
+    await bed.write(log, ['a', 'b', 'c']);
+    log.truncateTo(1);
+    await bed.sim.advance(100);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+  });
+
+  test('does not restore the records of an earlier log with the same topic id', async (bed, log) => {
+    await bed.write(log, ['a']);
+    await bed.manager.delete(log.topicPartition);
+    await bed.log();
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), []);
+  });
+
+  test('reports damage before the end, and leaves the segments as they are', async (bed, log) => {
+    for (const value of ['a', 'b', 'c']) await bed.write(log, [value]);
+    bed.host.kill();
+    bed.flipBit(bed.journalPaths[0] ?? '', 4096 + 50);
+    await bed.start();
+    assert.deepEqual([await bed.values(), bed.problems.length], [['a', 'b', 'c'], 1]);
+    assert.match(bed.problems[0] ?? '', /journal of \/data is damaged/);
+  });
+
+  test('ends silently at a torn commit', async (bed, log) => {
+    for (const value of ['a', 'b', 'c']) await bed.write(log, [value]);
+    bed.losePower();
+    bed.flipBit(bed.journalPaths[0] ?? '', 2 * 4096 + 50);
+    await bed.start();
+    assert.deepEqual([await bed.values(), bed.problems], [['a', 'b'], []]);
+  });
+
+  for (const [suffix, value] of [
+    ['.journal', 'b'],
+    ['.log', 'b'],
+    ['.log', LARGE],
+  ] as const) {
+    test(`writes ${value.length} bytes again whose sync in a ${suffix} file has failed`, async (bed, log) => {
+      await bed.write(log, ['a']);
+      bed.failSyncs((path) => path.endsWith(suffix));
+      await assert.rejects(bed.write(log, [value]).then(() => log.flush()));
+      bed.host.kill();
+      bed.failSyncs(() => false);
+      await bed.start();
+      const found = await bed.values();
+      bed.losePower();
+      await bed.start();
+      assert.deepEqual([found.length, await bed.values()], [2, found]);
+    });
+  }
+});
+
+describe('after another program has used the directory, a replay', () => {
+  for (const other of [['x'], ['x', 'y', 'z', 'w'], ['longer'], ['a', 'y']]) {
+    test(`keeps its records ${other}`, async (bed, log) => {
+      await bed.write(log, ['a', 'b', 'c']);
+      bed.losePower();
+      await bed.asOtherProgram(async () => bed.write(await bed.log(), other, 1));
+      await bed.start();
+      assert.deepEqual(
+        await bed.values(),
+        other.map((value) => value.slice(0, 5)),
+      );
+    });
+  }
+
+  for (const other of [['x'], ['a longer value']]) {
+    test(`keeps its record "${other}", which has replaced a synced one`, async (bed, log) => {
+      await bed.write(log, ['a']);
+      await bed.sim.advance(125_000);
+      await bed.write(log, ['b']);
+      bed.losePower();
+      await bed.asOtherProgram(async () => {
+        (await bed.log()).truncateTo(0);
+        await bed.write(await bed.log(), other, 1);
+      });
+      await bed.start();
+      assert.deepEqual([await bed.values(), bed.problems], [other.map((value) => value.slice(0, 5)), []]);
+    });
+  }
+
+  test('adds nothing to a topic that it has recreated', async (bed, log) => {
+    const newId = 'AAAAat0RLeviCrrsGBWGAA';
+    await bed.write(log, ['a']);
+    bed.host.kill();
+    await bed.asOtherProgram(async () => {
+      await bed.manager.delete(log.topicPartition);
+      await bed.log(0, newId);
+    });
+    await bed.start();
+    assert.deepEqual(await bed.values(newId), []);
+  });
+
+  test('adds nothing to a segment that it has rolled', async (bed, log) => {
+    await bed.write(log, ['a']);
+    await log.flush();
+    await bed.write(log, ['b']);
+    bed.losePower();
+    await bed.asOtherProgram(async () => {
+      (await bed.log()).roll();
+      await bed.write(await bed.log(), ['x'], 1);
+    });
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a', 'x']);
+  });
+
+  test('does nothing if that program has stopped cleanly', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.losePower();
+    await bed.asOtherProgram(() => bed.manager.shutdown());
+    await bed.start();
+    assert.deepEqual([await bed.values(), bed.journalPaths], [[], []]);
+  });
+});
