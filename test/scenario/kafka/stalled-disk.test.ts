@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { checkStalledDisks } from '../../../src/cli/doctor/stalled-disks.ts';
+import { diagnose } from '../../../src/cli/doctor/diagnose.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
@@ -21,7 +21,9 @@ async function stage(cluster: ClusterSimulation) {
   const { sim } = cluster;
   const replicas = [2, 1, 3];
   await cluster.createTopic('orders', [replicas, replicas]);
-  const admin = new Admin(sim.host('client').env, { bootstrapServers: 'broker-1:9092' });
+  const { env } = sim.host('client');
+  const kafka = { bootstrapServers: 'broker-1:9092' };
+  const admin = new Admin(env, kafka);
   const state = async (index = 0) => (await cluster.partitions('orders'))[index] ?? assert.fail('no state');
   const acknowledged: string[] = [];
   let count = 0;
@@ -43,7 +45,10 @@ async function stage(cluster: ClusterSimulation) {
     state,
     produce,
     stall: (id: number) => cluster.host(id).disk.stall(),
-    doctor: async () => (await checkStalledDisks(admin, [1, 2, 3])).map(({ message }) => message),
+    doctor: async () =>
+      (await diagnose(env, { kafka }))
+        .map(({ message }) => message)
+        .filter((text) => text.includes('no sync')),
     logged: (pattern: RegExp) => sim.logLines.filter(({ text }) => pattern.test(text)).length,
     async produceFor(ms: number) {
       for (const endMs = sim.nowMs + ms; sim.nowMs < endMs; await sim.advance(200)) await produce();
@@ -77,7 +82,7 @@ it('a stalled leader hands over, is not elected again during the stall, and then
   run(async ({ cluster, stall, produce, produceFor, state, doctor, logged, recovered }) => {
     const resume = stall(2);
     await produceFor(LAG_MS - 1000);
-    assert.deepEqual([(await state()).leader, await doctor()], [2, []]);
+    assert.deepEqual([(await state()).leader, logged(/no sync/)], [2, 0]);
     await produceFor(2000);
     const handedOver = await state();
     assert.deepEqual([handedOver.leader, handedOver.isr], [1, [1, 3]]);
@@ -122,13 +127,14 @@ it('a stalled group coordinator, which is also the controller, hands over', () =
   }));
 
 it('a leader hands over although a topic was created during its stall', () =>
-  run(async ({ cluster, stall, produce, produceFor, state, recovered }) => {
+  run(async ({ cluster, stall, produce, produceFor, state, doctor, recovered }) => {
     const resume = stall(2);
     await produce();
     await cluster.createTopic('returns', [[2, 1, 3]]);
     await produceFor(2 * LAG_MS);
     assert.equal((await state()).leader, 1);
     assert.equal(await produce(), ErrorCode.NONE);
+    assert.match((await doctor()).join(), /^broker 2: log directory/);
     await cluster.until('the other partition hands over', async () => (await produce(1)) === ErrorCode.NONE);
     resume();
     await recovered();
@@ -178,10 +184,11 @@ it('if all brokers stall, the leader stays, and doctor names each directory', ()
   }));
 
 it('a leader whose disk is slow but completes syncs does not resign', () =>
-  run(async ({ cluster, produceFor, state, logged, recovered }) => {
+  run(async ({ cluster, produceFor, state, doctor, logged, recovered }) => {
     const { faults } = cluster.host(2).disk;
     faults.extraSyncMs = () => 0.8 * LAG_MS;
     await produceFor(5 * LAG_MS);
+    assert.deepEqual(await doctor(), []);
     faults.extraSyncMs = undefined;
     await recovered();
     assert.deepEqual([(await state()).leaderEpoch, logged(/no sync/)], [0, 0]);
