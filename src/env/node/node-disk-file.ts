@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { AssertionError, assert } from '../../base/assert.ts';
+import { CoalescedTask } from '../../base/coalesced-task.ts';
 import { isError } from '../../base/realm.ts';
 import type { DiskFile } from '../disk.ts';
 import { cLibrary } from './c-library.ts';
@@ -45,6 +46,7 @@ export class NodeDiskFile implements DiskFile {
   private length: number;
   /** Further descriptors with `O_DSYNC` that no write is using. */
   private readonly durable: number[] = [];
+  private sharedSyncs: CoalescedTask | undefined;
   private inFlight = 0;
   private closed = false;
 
@@ -164,12 +166,18 @@ export class NodeDiskFile implements DiskFile {
         );
         this.length = Math.max(this.length, position + done);
       }
-      if (durable === undefined) await called<void>((settle) => fs.fdatasync(this.descriptor, settle));
+      if (durable === undefined) await this.syncAfterWrite();
     } catch (error) {
       throw nameFile(error, this.path);
     } finally {
       if (durable !== undefined) this.durable.push(durable);
     }
+  }
+
+  /** macOS and Windows make a file's syncs one at a time, so the writes that arrive during one share the next. */
+  private syncAfterWrite(): Promise<void> {
+    this.sharedSyncs ??= new CoalescedTask(() => called((settle) => fs.fdatasync(this.descriptor, settle)));
+    return this.sharedSyncs.run();
   }
 
   /**

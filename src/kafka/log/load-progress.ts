@@ -11,6 +11,7 @@ export class LoadProgress {
   private readonly logDir: string;
   private readonly startedMs: number;
   private readonly timer: Pick<Timer, 'cancel'>;
+  private replayedLogs = 0;
   private logs = { done: 0, total: 0 };
   private segments = { done: 0, total: 0 };
   private bytes = { done: 0, total: 0 };
@@ -37,6 +38,10 @@ export class LoadProgress {
     }
   }
 
+  logReplayed(): void {
+    this.replayedLogs += 1;
+  }
+
   logLoaded(): void {
     this.logs.done += 1;
   }
@@ -51,12 +56,14 @@ export class LoadProgress {
 
   private report(): void {
     const seconds = Math.round((this.env.clock.monotonicMs() - this.startedMs) / 1000);
+    const done =
+      this.logs.total === 0
+        ? `its journal is replayed into ${this.replayedLogs} logs so far`
+        : `${this.logs.done} of ${this.logs.total} logs, ` +
+          `${this.segments.done} of ${this.segments.total} segments recovered, ` +
+          `${inMegabytes(this.bytes.done)} of ${inMegabytes(this.bytes.total)} MB`;
     // A warning, so that it is shown at the default level of `streamkeeper start`.
-    this.env.log.warn(
-      `Loading ${this.logDir} for ${seconds} s: ${this.logs.done} of ${this.logs.total} logs, ` +
-        `${this.segments.done} of ${this.segments.total} segments recovered, ` +
-        `${inMegabytes(this.bytes.done)} of ${inMegabytes(this.bytes.total)} MB`,
-    );
+    this.env.log.warn(`Loading ${this.logDir} for ${seconds} s: ${done}`);
   }
 
   end(): void {

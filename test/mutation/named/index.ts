@@ -1,4 +1,5 @@
 import { COORDINATOR_MUTATIONS } from './coordinators.ts';
+import { JOURNAL_MUTATIONS } from './journal.ts';
 import { MAINTENANCE_MUTATIONS } from './maintenance.ts';
 import type { NamedMutation } from './mutation.ts';
 import { REPLICATION_MUTATIONS } from './replication.ts';
@@ -11,6 +12,7 @@ const GROUPS = [
     systems: ['zookeeper-standalone', 'zookeeper-ensemble', 'zookeeper-reconfig'],
   },
   { mutations: REPLICATION_MUTATIONS, systems: ['kafka-cluster'] },
+  { mutations: JOURNAL_MUTATIONS, systems: ['kafka-power-single', 'kafka-power-cluster'] },
   { mutations: COORDINATOR_MUTATIONS, systems: ['kafka-coordinators'] },
   { mutations: MAINTENANCE_MUTATIONS, systems: ['kafka-maintenance'] },
 ];

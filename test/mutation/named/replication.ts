@@ -132,8 +132,12 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
   {
     name: 'countsWhatIsWritten',
     edits: [
-      { file: PARTITION, from: 'if (flushed !== undefined) return flushed;', to: 'return flushed;' },
-      { file: 'src/kafka/replica/partition/stored-end.ts', from: 'log.writes.end', to: 'log.logEnd' },
+      { file: PARTITION, from: ' || !log.writes.isSettled) return', to: ') return' },
+      {
+        file: 'src/kafka/replica/partition/stored-end.ts',
+        from: 'written = writes.end',
+        to: 'written = log.logEnd',
+      },
     ],
     tests: [losesRecords(/brokers that are killed/)],
   },

@@ -54,8 +54,9 @@ describe('a broker with default settings', () => {
     });
   });
 
+  // Four syncs run at a time, and a sender waits for at most two in a row.
   for (const connections of [64, 1]) {
-    it(`shares an fsync of 5 ms among at least ten of 64 senders on ${connections} connection(s)`, async () => {
+    it(`shares an fsync of 5 ms among at least eight of 64 senders on ${connections} connection(s)`, async () => {
       await withSlowDisk(5, async (cluster, _, syncs) => {
         const clients = await Promise.all(Array.from({ length: connections }, () => cluster.connect(1)));
         const senders = clients.flatMap((client) => Array.from({ length: 64 / connections }, () => client));
@@ -64,7 +65,7 @@ describe('a broker with default settings', () => {
             assert.equal((await append(client, testBatch())).errorCode, ErrorCode.NONE);
         };
         await Promise.all(senders.map(sendAll));
-        assert.ok(syncs() >= 5 && (64 * 5) / syncs() >= 10, `${syncs()} fsyncs`);
+        assert.ok(syncs() >= 5 && (64 * 5) / syncs() >= 8, `${syncs()} fsyncs`);
       });
     });
   }
@@ -93,9 +94,11 @@ describe('a broker with default settings', () => {
       await cluster.createTopic(
         'wide',
         indexes.map(() => [1]),
+        // Such a topic does not use the journal.
+        { 'flush.messages': '2' },
       );
       await cluster.sim.advance(10_000);
-      const partitionData = indexes.map((index) => ({ index, records: testBatch() }));
+      const partitionData = indexes.map((index) => ({ index, records: testBatch({ count: 2 }) }));
       const beganMs = cluster.sim.nowMs;
       const written = client.call(Produce, 9, {
         acks: -1,

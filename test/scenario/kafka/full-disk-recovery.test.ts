@@ -4,6 +4,7 @@ import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../support/kafka/compaction.ts';
+import { leaveFree } from '../../support/kafka/leave-free.ts';
 import { Fetch, Produce } from '../../support/kafka/pairs.ts';
 import { sentBytesPerSecond } from '../../support/sent-bytes.ts';
 
@@ -25,10 +26,9 @@ async function produce(cluster: ClusterSimulation, partitions = [0], key = 'key'
   return responses[0]?.partitionResponses[0]?.errorCode;
 }
 
-function leaveFree(cluster: ClusterSimulation, id: number, bytes: number): Promise<void> {
-  const { disk } = cluster.host(id);
-  disk.faults.capacityBytes = disk.usedBytes() + bytes;
-  return cluster.sim.advance(6000);
+async function leave(cluster: ClusterSimulation, id: number, bytes: number): Promise<void> {
+  await leaveFree(cluster, [id], bytes);
+  await cluster.sim.advance(6000);
 }
 
 it('a full follower downloads one batch a second, and rejoins the ISR after a trim and after space is added', () =>
@@ -38,11 +38,11 @@ it('a full follower downloads one batch a second, and rejoins the ISR after a tr
       topic,
       partitions.map(() => [1, 2]),
     );
-    await leaveFree(cluster, 2, 2 * RESERVE_BYTES);
+    await leave(cluster, 2, 2 * RESERVE_BYTES);
     const isrSizes = async () => (await cluster.partitions(topic)).map(({ isr }) => isr.length);
     const trim = () =>
       adminOf(cluster).deleteRecords(partitions.map((partition) => ({ topic, partition, beforeOffset: -1 })));
-    for (const free of [trim, () => leaveFree(cluster, 2, 20 * RESERVE_BYTES)]) {
+    for (const free of [trim, () => leave(cluster, 2, 20 * RESERVE_BYTES)]) {
       for (let count = 0; count < 8; count++) await produce(cluster, partitions);
       await cluster.sim.advance(8000);
       assert.deepEqual(await isrSizes(), [1, 1, 1, 1]);
@@ -58,7 +58,7 @@ it('a full follower downloads one batch a second, and rejoins the ISR after a tr
 it('a full follower does not log an error for each refused fetch', () =>
   new ClusterSimulation(1, SETTINGS).run(2, async (cluster) => {
     await cluster.createTopic(topic, [[1, 2]]);
-    await leaveFree(cluster, 2, 2 * RESERVE_BYTES);
+    await leave(cluster, 2, 2 * RESERVE_BYTES);
     for (let count = 0; count < 20; count++) await produce(cluster);
     await cluster.sim.advance(8000);
     assert.deepEqual((await cluster.partitions(topic))[0]?.isr, [1]);
@@ -75,12 +75,12 @@ it('a full follower downloads little while min.insync.replicas holds the high wa
       { 'min.insync.replicas': '2' },
     );
     await produce(cluster, partitions);
-    await leaveFree(cluster, 2, RESERVE_BYTES / 2);
+    await leave(cluster, 2, RESERVE_BYTES / 2);
     await produce(cluster, partitions);
     await cluster.sim.advance(8000);
     const sentBytes = await sentBytesPerSecond(cluster.sim, 10);
     assert.ok(sentBytes < 3 * VALUE_BYTES, `${sentBytes} bytes a second`);
-    await leaveFree(cluster, 2, 20 * RESERVE_BYTES);
+    await leave(cluster, 2, 20 * RESERVE_BYTES);
     await cluster.sim.advance(6000);
     assert.equal(await produce(cluster, partitions), ErrorCode.NONE);
   }));
@@ -92,12 +92,12 @@ it('a move to a full log directory logs one error, and finishes when there is ro
     for (let count = 0; count < 10; count++) await produce(cluster);
     const isIn = (logDir: string) => cluster.host(1).env.disk.stat(`${logDir}/${topic}-0`) !== undefined;
     const path = isIn('/a') ? '/b' : '/a';
-    await leaveFree(cluster, 1, 1.3 * RESERVE_BYTES);
+    await leave(cluster, 1, 1.3 * RESERVE_BYTES);
     await adminOf(cluster).alterReplicaLogDirs([{ topic, partition: 0, brokerId: 1, path }]);
     await sim.advance(5000);
     assert.equal(sim.logLines.filter(({ text }) => text.includes('cannot be moved')).length, 1);
     assert.equal(isIn(path), false);
-    await leaveFree(cluster, 1, 10 * RESERVE_BYTES);
+    await leave(cluster, 1, 10 * RESERVE_BYTES);
     assert.equal(isIn(path), true);
   }));
 
@@ -107,7 +107,7 @@ for (const setting of ['segment.ms', 'max.compaction.lag.ms']) {
       await cluster.createTopic(topic, [[1]], { 'cleanup.policy': 'compact' });
       await produce(cluster, [0], 'written once');
       for (let count = 0; count < 20; count++) await produce(cluster);
-      await leaveFree(cluster, 1, RESERVE_BYTES - 1000);
+      await leave(cluster, 1, RESERVE_BYTES - 1000);
       assert.equal(await produce(cluster), ErrorCode.KAFKA_STORAGE_ERROR);
       const configs = { 'cleanup.policy': 'compact', [setting]: '1000' };
       await adminOf(cluster).alterConfigs([{ type: 'TOPIC', name: topic, configs }]);
@@ -122,7 +122,7 @@ for (const setting of ['segment.ms', 'max.compaction.lag.ms']) {
 it('a full disk does not roll the empty segment of a compacted topic, even if its index has no room', () =>
   new ClusterSimulation(1, { ...SETTINGS, 'log.cleaner.backoff.ms': '1000' }).run(1, async (cluster) => {
     await cluster.createTopic(topic, [[1]], { 'cleanup.policy': 'compact', 'segment.index.bytes': '12' });
-    await leaveFree(cluster, 1, RESERVE_BYTES - 1000);
+    await leave(cluster, 1, RESERVE_BYTES - 1000);
     assert.equal(await produce(cluster), ErrorCode.KAFKA_STORAGE_ERROR);
     await cluster.sim.advance(6000);
     const rolls = cluster.sim.logLines.filter(({ text }) => text.includes('Replacing the empty segment'));

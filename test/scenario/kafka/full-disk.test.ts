@@ -7,6 +7,7 @@ import { Clusters } from '../../../src/console/server/common/clusters.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../support/kafka/compaction.ts';
+import { leaveFree } from '../../support/kafka/leave-free.ts';
 import { Produce } from '../../support/kafka/pairs.ts';
 
 const RESERVE_BYTES = 100_000;
@@ -38,8 +39,7 @@ async function stage(cluster: ClusterSimulation, configs: Record<string, string>
     produce,
     /** Another program leaves this much free on some brokers. */
     async leave(bytes: number, on = ids, waitMs = 6000) {
-      for (const { disk } of on.map((id) => cluster.host(id)))
-        disk.faults.capacityBytes = disk.usedBytes() + bytes;
+      await leaveFree(cluster, on, bytes);
       await sim.advance(waitMs);
     },
     /** Returns the first refusal of 30 writes. */
@@ -228,6 +228,8 @@ it('a compaction whose copy does not fit is given up once, and runs when there i
   run(
     1,
     async ({ cluster, leave, fill, produce, logged }) => {
+      // Too little for a journal, so that the cleaner does not run while the test waits for its removal.
+      await leave(10 * RESERVE_BYTES);
       await fill();
       await leave(1.3 * RESERVE_BYTES);
       await cluster.sim.advance(45_000);
@@ -290,6 +292,17 @@ it('a full leader responds with NOT_LEADER_OR_FOLLOWER while it hands over, also
     assert.match(result.errorMessage ?? '', /disk is full/);
     await cluster.sim.advance(3000);
     assert.deepEqual([(await state())?.leader, (await produce()).errorCode], [2, ErrorCode.NONE]);
+  }));
+
+it('a nearly full disk gets the space of the journal back within seconds, and writes continue', () =>
+  run(1, async ({ cluster, fill, produce }) => {
+    const { disk } = cluster.host(1);
+    const hasJournal = () => [...disk.tree.files()].some(([path]) => path.endsWith('.journal'));
+    await fill();
+    assert.ok(hasJournal());
+    disk.faults.capacityBytes = disk.usedBytes() + RESERVE_BYTES - 1000;
+    await cluster.sim.advance(8000);
+    assert.deepEqual([(await produce()).errorCode, hasJournal()], [ErrorCode.NONE, false]);
   }));
 
 it('expired records stay until the retention check unless the disk is nearly full', () =>

@@ -9,7 +9,7 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { replaceFile } from '../../../src/storage/replace-file.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { LOG_LOSSES, type LogLoss, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
+import { LOG_LOSSES, type LogLoss, loseJournal, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
 import { sweep } from '../../support/seeds.ts';
 import { batchesOnDisk } from '../../swarm/kafka/cluster/convergence.ts';
 
@@ -64,6 +64,7 @@ async function loseUnflushedRecords(cluster: ClusterSimulation) {
   await cluster.sim.advance(6000);
   cluster.kill(3);
   cluster.host(3).disk.tree.file('/kafka/ledger-0/00000000000000000000.log')?.truncate(0);
+  loseJournal(cluster.host(3).disk);
 }
 
 async function start(cluster: ClusterSimulation, ...ids: number[]) {
@@ -165,6 +166,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       cluster.host(3).crash();
       cluster.brokers.delete(3);
       cluster.host(3).disk.tree.file('/kafka/ledger-0/00000000000000000000.log')?.truncate(0);
+      loseJournal(cluster.host(3).disk);
       await start(cluster, 3);
       await cluster.stop(3);
       await start(cluster, 3, 1, 2);
@@ -173,13 +175,14 @@ describe('the last in-sync replica, after it has lost its log', () => {
       assert.ok(logged(cluster, /may have lost records: its host stopped without a clean shutdown/));
     }));
 
-  it('waits for the others after a kill, if recovery has truncated a damaged batch that no checkpoint covers', () =>
+  it('waits for the others after a kill, if recovery has truncated a damaged batch that no checkpoint or journal covers', () =>
     new ClusterSimulation(9).run(3, async (cluster) => {
       await cluster.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '2' });
       await send(cluster, 10);
       for (const id of [1, 2, 3]) cluster.kill(id);
       const segment = cluster.host(1).disk.tree.file('/kafka/ledger-0/00000000000000000000.log');
       segment?.write(Buffer.from('E'), segment.size / 2 - 'entry'.length);
+      loseJournal(cluster.host(1).disk);
       await start(cluster, 1, 2, 3);
       await inSync(cluster, 3);
       for (const id of [1, 2, 3]) assert.equal(recordsOf(cluster, id), 10);
@@ -196,6 +199,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       cluster.host(3).crash();
       cluster.brokers.delete(3);
       cluster.host(3).disk.tree.file('/kafka/ledger-0/00000000000000000000.log')?.truncate(0);
+      loseJournal(cluster.host(3).disk);
       await start(cluster, 3);
       await cluster.sim.advance(40_000);
       assert.equal((await stateOf(cluster))?.leader, -1);

@@ -11,6 +11,12 @@ export const LOG_LOSSES = [
 
 export type LogLoss = (typeof LOG_LOSSES)[number];
 
+/** As on a disk that has not made its syncs, so that no replay restores what a test removes from a segment. */
+export function loseJournal(disk: SimDisk): void {
+  for (const [path] of [...disk.tree.files()])
+    if (path.endsWith('.journal')) disk.change({ kind: 'remove', path });
+}
+
 /** Removes a file, or a directory with its contents. */
 export function removeTree(disk: SimDisk, path: string): void {
   const kind = disk.tree.stat(path)?.kind;

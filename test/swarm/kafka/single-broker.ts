@@ -26,6 +26,7 @@ import {
   slowLinks,
   stalledDisks,
 } from '../faults.ts';
+import { InvariantViolation } from '../invariant.ts';
 import { eventually } from '../liveness.ts';
 import type { SimulatedSystem, SystemRun } from '../system.ts';
 import { ClusterRoute } from './connection.ts';
@@ -347,11 +348,19 @@ class SingleBrokerRun implements SystemRun {
           journalLimits,
           onFatal: (reason) => fail(reason),
         });
+        this.checkStartMessages();
         return { broker, failure };
       },
       serving: () => {},
       failure: ({ failure }) => failure,
     });
+  }
+
+  /** Before the phases with damage, nothing but a crash happens to the broker's files. */
+  private checkStartMessages(): void {
+    const line = this.sim.logLines.find(({ text }) => /are missing from|journal of .* is damaged/.test(text));
+    if (line !== undefined && !this.phases.hasBegun)
+      this.broken ??= new InvariantViolation('a crash is not reported as damage', line.text);
   }
 
   private routeOf(hostName: string): Route {

@@ -102,8 +102,9 @@ export class Journal {
 
   /** If not, the append's segment must be synced instead. */
   accepts(bytes: number): boolean {
-    const { env, limits } = this.deps;
-    if (env.disk.isInMemory === true || this.isStopped || this.blockedSteps > 0) return false;
+    const { env, limits, space } = this.deps;
+    if (env.disk.isInMemory === true || !space.hasRoomForJournal || this.isStopped || this.blockedSteps > 0)
+      return false;
     return bytes < Math.min(LARGE_APPEND_BYTES, limits.fileBytes / 2) && this.queuedBytes < MAX_QUEUED_BYTES;
   }
 
@@ -157,22 +158,27 @@ export class Journal {
 
   /** Creates the current file if there is none. A replay must be able to find that file and the logs. */
   private async prepare(): Promise<void> {
-    const { env, space, limits, names, progress } = this.deps;
-    await this.step('create its journal', () =>
-      progress.during(async () => {
-        if (this.current === undefined) {
-          this.current = await JournalFile.create(env, space, limits.fileBytes);
-          this.files.add(this.current);
-          this.nameChange = names.changed();
-        }
-        await names.sync();
-      }),
-    );
-    const expire = (): void => {
-      this.isExpired = true;
-      this.work();
-    };
-    if (!this.isStopped) this.expiry ??= env.timers.after(limits.fileAgeMs, expire, { inBackground: true });
+    const { env, space, limits, names } = this.deps;
+    await this.step('create its journal', async () => {
+      if (this.current === undefined) {
+        this.current = await JournalFile.create(env, space, limits.fileBytes);
+        this.files.add(this.current);
+        this.nameChange = names.changed();
+      }
+      await names.sync();
+    });
+    if (!this.isStopped)
+      this.expiry ??= env.timers.after(limits.fileAgeMs, () => this.expire(), { inBackground: true });
+  }
+
+  private expire(): void {
+    this.isExpired = true;
+    this.work();
+  }
+
+  /** Leaves the rest of a nearly full disk to the segments. */
+  releaseSpace(): void {
+    if (this.deps.space.isNearlyFull && this.current !== undefined) this.expire();
   }
 
   private commit(file: JournalFile): void {
@@ -210,6 +216,7 @@ export class Journal {
     this.spare = undefined;
     this.current = then === 'reuse' ? spare : undefined;
     if (then === 'remove') {
+      this.expiry?.cancel();
       this.expiry = undefined;
       this.isExpired = false;
     }
@@ -251,12 +258,12 @@ export class Journal {
 
   /** Runs disk calls that may have to wait for a file descriptor. Meanwhile, the logs sync their own segments. */
   private async step(what: string, calls: () => Promise<void>): Promise<void> {
-    const { failures, descriptorRetry } = this.deps;
+    const { failures, descriptorRetry, progress } = this.deps;
     let attempts = 0;
     const attempt = async (): Promise<void> => {
       if (this.isStopped) throw new JournalStopped();
       try {
-        await failures.guardRepeatableAsync(this.logDir, what, calls);
+        await failures.guardRepeatableAsync(this.logDir, what, () => progress.during(calls));
       } catch (error) {
         if (attempts++ === 0) this.blockedSteps += 1;
         for (const { log } of this.queue.toArray()) log?.journalBlocked();

@@ -138,12 +138,12 @@ export class LeaderEpochCache {
     return this.entries.findLast((entry) => entry.startOffset <= offset)?.epoch;
   }
 
-  /** Removes the epochs that start at or after the new log end. */
-  truncateFromEnd(endOffset: number): void {
+  /** Removes the epochs that start at or after the new log end. If they never had records, the write can wait. */
+  truncateFromEnd(endOffset: number, write: 'write' | 'writeLater' = 'write'): void {
     const kept = this.entries.filter((entry) => entry.startOffset < endOffset);
     if (endOffset < 0 || kept.length === this.entries.length) return;
     this.entries = kept;
-    this.store.write(kept);
+    this.store[write](kept);
   }
 
   /**

@@ -19,7 +19,11 @@ import { SegmentReplay } from './segment-replay.ts';
  * Writes the journal's records to their segments and syncs those. It creates no file and changes no intact batch, so it can be
  * repeated. Returns the offset below which each log is synced, by the name of its directory.
  */
-export async function replayJournal({ disk, log }: Env, logDir: string): Promise<Map<string, number>> {
+export async function replayJournal(
+  { disk, log }: Env,
+  logDir: string,
+  onLogDone: () => void,
+): Promise<Map<string, number>> {
   const synced = new Map<string, number>();
   const files = journalFilesIn(disk, logDir);
   if (files.size === 0) return synced;
@@ -36,6 +40,7 @@ export async function replayJournal({ disk, log }: Env, logDir: string): Promise
   await mapConcurrently([...logs], CONCURRENT_SYNCS, async ([name, entries]) => {
     const { syncedOffset, hasOtherRecords } = await replayLog(disk, `${logDir}/${name}`, entries);
     synced.set(name, syncedOffset);
+    onLogDone();
     if (hasOtherRecords) changed.push(name);
   });
   if (changed.length > 0) {

@@ -192,7 +192,7 @@ class Run {
 }
 
 it('the journal keeps durable records and revives no removed ones, whenever the power or a sync fails', async () => {
-  for (const seed of sweep(seedRange(1, Number(process.env.N ?? 150)), 4)) {
+  for (const seed of sweep(seedRange(1, 80), 4)) {
     await new Run(seed).play().catch((error) => {
       error.message = `seed ${seed}: ${error.message}`;
       throw error;

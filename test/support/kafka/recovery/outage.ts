@@ -5,7 +5,7 @@ import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeepe
 import { partitionStatePath } from '../../../../src/kafka/zk/znodes/partition-state.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { ClusterSimulation } from '../cluster-simulation.ts';
-import { removeTree } from '../lose-log.ts';
+import { loseJournal, removeTree } from '../lose-log.ts';
 import { BROKERS, type Fate, losesPower, restarts, TOPICS } from './cases.ts';
 import { acknowledged, type Case, History, LAG_MS, PARTITIONS } from './history.ts';
 
@@ -66,6 +66,7 @@ function fail(cluster: ClusterSimulation, id: number, fate: Fate): void {
   if (fate !== 'killed') removeTree(host.disk, '/kafka');
   if (fate === 'rebooted' || fate === 'without its unsynced tail') restore();
   if (fate === 'without its unsynced tail') {
+    loseJournal(host.disk);
     for (const [index, each] of PARTITIONS.entries())
       host.disk.tree.file(segmentOf(each))?.truncate(firstBatchBytes[index] ?? 0);
   }
