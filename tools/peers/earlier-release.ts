@@ -15,6 +15,7 @@ const COMMITS = {
   10: 'ec7a7c85',
   11: '033113c4',
   12: 'ad20f8691',
+  13: '27d9ab6fd',
 } as const;
 
 export type Release = keyof typeof COMMITS;

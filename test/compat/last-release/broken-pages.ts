@@ -5,13 +5,7 @@ export interface BrokenPage {
 }
 
 /** Pages of the last release's manual that fail on purpose. Empty this list at a release. */
-export const BROKEN_PAGES: readonly BrokenPage[] = [
-  { page: 'docs/testing/fault-injection.md', step: '`idempotent: false`' },
-  { page: 'docs/streams/state.md', step: '`graceMs: 0` behaves as before' },
-  { page: 'docs/streams/stream-joins.md', step: '`graceMs: 0` behaves as before' },
-  { page: 'docs/streams/testing.md', step: '`graceMs: 0` behaves as before' },
-  { page: 'docs/reference/cli.md', step: 'Omit `--offset`' },
-];
+export const BROKEN_PAGES: readonly BrokenPage[] = [];
 
 /** The pages whose step is not under "Upgrade" of that version. */
 export function withoutUpgradeStep(

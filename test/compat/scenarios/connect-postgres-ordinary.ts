@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createAdmin } from '../../../src/clients/index.ts';
-import { buildRelease, LAST_RELEASE } from '../../../tools/peers/earlier-release.ts';
+import { buildRelease } from '../../../tools/peers/earlier-release.ts';
 import { until } from '../../../tools/until.ts';
 import { readManual } from '../../support/docs/manual.ts';
 import { topicReader } from '../connect/capture-rig.ts';
@@ -200,11 +200,12 @@ async function continuesStoredConnectors(rig: ReplicaRig): Promise<string> {
   return 'both pipelines continue without a snapshot, and stop only at a delete and at a leak';
 }
 
+/** Later releases refuse these connectors at validation, so they cannot store them. */
 export const connectPostgresStoredScenario: Scenario = {
-  name: 'connect PostgreSQL connectors of the last release',
+  name: 'connect PostgreSQL connectors of release 12',
   shows:
     'stored connectors continue from their offsets, and stop only at a record that they would have lost or leaked',
   fullOnly: true,
   run: async ({ toolbox }) =>
-    ReplicaRig.run(toolbox, 18, continuesStoredConnectors, await buildRelease(toolbox, LAST_RELEASE)),
+    ReplicaRig.run(toolbox, 18, continuesStoredConnectors, await buildRelease(toolbox, 12)),
 };
