@@ -39,15 +39,16 @@ static void hold(const char *calls, const char *path, int fd) {
     return real arguments;                               \
   }
 #define HELD(calls, ...) AFTER(hold(calls, NULL, fd), __VA_ARGS__)
+/* A write is a sync too where the file was opened for that. */
+#define HELD_WRITE(...) \
+  AFTER(if (fcntl(fd, F_GETFL) & O_DSYNC) hold("syncs", NULL, fd); hold("data", NULL, fd), ssize_t, __VA_ARGS__)
 #define HELD_BY_PATH(...) AFTER(hold("paths", path, -1), int, __VA_ARGS__)
 
 HELD("syncs", int, fsync, (int fd), (fd))
 HELD("syncs", int, fdatasync, (int fd), (fd))
 HELD("data", ssize_t, pread64, (int fd, void *to, size_t bytes, off64_t at), (fd, to, bytes, at))
-/* A write is a sync too where the file was opened for that. */
-AFTER(if (fcntl(fd, F_GETFL) & O_DSYNC) hold("syncs", NULL, fd); hold("data", NULL, fd), ssize_t, pwrite64,
-      (int fd, const void *from, size_t bytes, off64_t at), (fd, from, bytes, at))
-HELD("data", ssize_t, pwritev64, (int fd, const struct iovec *from, int count, off64_t at), (fd, from, count, at))
+HELD_WRITE(pwrite64, (int fd, const void *from, size_t bytes, off64_t at), (fd, from, bytes, at))
+HELD_WRITE(pwritev64, (int fd, const struct iovec *from, int count, off64_t at), (fd, from, count, at))
 HELD("data", ssize_t, sendfile, (int to, int fd, off_t *at, size_t bytes), (to, fd, at, bytes))
 HELD("data", int, ftruncate64, (int fd, off64_t bytes), (fd, bytes))
 HELD("data", int, futimens, (int fd, const struct timespec times[2]), (fd, times))

@@ -5,20 +5,18 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { CacheFileReader } from '../../../src/env/node/code-cache-file.ts';
 import { Daemon } from '../../../tools/peers/process.ts';
+import { beforeEachSync } from '../../../tools/peers/sync-hook.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { builtPath } from '../../support/built.ts';
 import { launcher } from '../../support/command.ts';
 
 const BUNDLES = builtPath('bundle');
 
-/** Defines `report`, which prints what the process has loaded and how often it has called fsync, and exits. */
+/** Defines `report`, which prints what the process has loaded and how often it has synced, and exits. */
 const PROBE = `
   const fs = require('node:fs');
   let fsyncs = 0;
-  for (const name of ['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync']) {
-    const real = fs[name];
-    fs[name] = (...args) => (fsyncs++, real(...args));
-  }
+  ${beforeEachSync('() => void fsyncs++')}
   const report = () => {
     const files = Object.keys(require.cache);
     const bytes = files.filter((file) => file.endsWith('.js')).reduce((sum, file) => sum + fs.statSync(file).size, 0);

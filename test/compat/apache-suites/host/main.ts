@@ -23,6 +23,12 @@ const operations: Operations = {
 function disableSyncs(): void {
   const sync = (_fd: number, done: (error: null) => void): void => void setImmediate(done, null);
   Object.assign(fs, { fsync: sync, fdatasync: sync, fsyncSync() {}, fdatasyncSync() {} });
+  for (const name of ['open', 'openSync'] as const) {
+    const open = fs[name] as (...args: unknown[]) => unknown;
+    const openUnsynced = (path: unknown, flags: unknown, ...rest: unknown[]): unknown =>
+      open(path, typeof flags === 'number' ? flags & ~fs.constants.O_DSYNC : flags, ...rest);
+    Object.assign(fs, { [name]: openUnsynced });
+  }
   syncBuiltinESMExports();
 }
 

@@ -2,23 +2,15 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { beforeEachSync } from '../../../../tools/peers/sync-hook.ts';
 import { filesBelow } from '../../migration/rig.ts';
 import { type StartDirectory, withStartDirectory } from '../../migration/start-directory.ts';
 import type { Context, Scenario } from '../../scenario.ts';
 
 /** Preloaded into the command. Each step ends with a sync, so the process kills itself at the given one. */
 const PRELOADED = `
-const fs = require('node:fs');
 let remaining = Number(process.env.KILL_AT_SYNC);
-for (const name of ['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync']) {
-  const sync = fs[name];
-  fs[name] = (...args) => {
-    if (--remaining === 0) process.kill(process.pid, 'SIGKILL');
-    return sync(...args);
-  };
-}
-require('node:module').syncBuiltinESMExports();
-`;
+${beforeEachSync("() => { if (--remaining === 0) process.kill(process.pid, 'SIGKILL'); }")}`;
 
 /** The checksum of each file in the log directory. The name of a stray directory has a random part. */
 function checksums({ data }: StartDirectory): Record<string, string> {
