@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { connect } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { type Daemon, run } from '../../../tools/peers/process.ts';
@@ -13,6 +12,7 @@ import {
 } from '../../../tools/peers/targets.ts';
 import { versions } from '../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../tools/workspace.ts';
+import { registrationGone } from '../broker-registration.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
 async function javaProgram(context: Context, name: string, args: string[]): Promise<string> {
@@ -150,15 +150,6 @@ function leaderEpochs(logDir: string): string[][] {
   });
 }
 
-/** Waits until a killed broker's session has run out: Apache's broker refuses to start before. */
-async function registrationGone(zookeeperPort: number): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while ((await dumpSessions(zookeeperPort)).includes('/brokers/ids/0')) {
-    if (performance.now() > deadline) throw new Error('the session of the killed broker does not end');
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
-}
-
 /** Waits until a broker that has just started has learnt of its partitions from the controller. */
 async function topicServed(admin: Admin): Promise<void> {
   for (let tries = 0; ; tries += 1) {
@@ -170,19 +161,6 @@ async function topicServed(admin: Admin): Promise<void> {
       await new Promise((resolve) => setTimeout(resolve, 200));
     }
   }
-}
-
-/** The response to the four-letter word `dump`: sessions and their ephemeral nodes. */
-function dumpSessions(port: number): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let text = '';
-    const socket = connect(port, '127.0.0.1', () => socket.write('dump'));
-    socket.setEncoding('utf8').on('data', (part: string) => {
-      text += part;
-    });
-    socket.on('error', reject);
-    socket.on('close', () => resolve(text));
-  });
 }
 
 const topic = 'disk';
