@@ -210,7 +210,8 @@ export async function checkHandovers(
           })
           .finally(() => directory.stop('SIGKILL'));
         assert.ok(volume === undefined || lacked > 0, `${name}: no record was only in the journal`);
-        results.push(`${name}: ${lacked} records were only in the journal, ${restored} returned`);
+        const outcome = lacked === 0 ? 'nothing lost' : `${restored} of ${lacked} lost records restored`;
+        results.push(`${name}: ${outcome}`);
       }
     }
   } finally {
