@@ -13,7 +13,9 @@ async function runWithVolume({ toolbox }: Context, args: readonly string[]): Pro
   try {
     await requireVolumes(toolbox, workspace);
     const command = ['--mount', process.execPath, MAIN, workspace.path, ...args];
-    return lastLine((await run('unshare', command, { timeoutMs: 900_000 })).stdout);
+    const { code, stdout, stderr } = await run('unshare', command, { timeoutMs: 900_000, mayFail: true });
+    if (code !== 0) throw new Error(stderr);
+    return lastLine(stdout);
   } finally {
     workspace.remove();
   }
