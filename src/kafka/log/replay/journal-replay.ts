@@ -22,11 +22,19 @@ import { SegmentReplay } from './segment-replay.ts';
 export async function replayJournal(
   { disk, log }: Env,
   logDir: string,
+  cleanShutdown: boolean,
   onLogDone: () => void,
 ): Promise<Map<string, number>> {
   const synced = new Map<string, number>();
   const files = journalFilesIn(disk, logDir);
   if (files.size === 0) return synced;
+  if (cleanShutdown) {
+    log.warn(
+      `The journal of ${logDir} is not replayed, because another broker has used the directory since and stopped cleanly. ` +
+        'If the host had lost power before that, the newest records of that time are lost here',
+    );
+    return synced;
+  }
   const logs = readJournal(disk, files);
   if (logs === undefined) {
     log.error(

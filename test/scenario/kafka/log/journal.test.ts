@@ -67,7 +67,9 @@ class Bed {
   }
 
   get journalPaths(): string[] {
-    return [...this.host.disk.tree.files('/data')].map(([path]) => path).filter((path) => /write-ahead/.test(path));
+    return [...this.host.disk.tree.files('/data')]
+      .map(([path]) => path)
+      .filter((path) => /write-ahead/.test(path));
   }
 
   /** A power failure that keeps nothing of the segments but what was synced. */
@@ -102,7 +104,11 @@ class Bed {
   }
 }
 
-function test(name: string, body: (bed: Bed, log: UnifiedLog) => Promise<void>, prepare?: (bed: Bed) => void) {
+function test(
+  name: string,
+  body: (bed: Bed, log: UnifiedLog) => Promise<void>,
+  prepare?: (bed: Bed) => void,
+) {
   it(name, async () => {
     const bed = new Bed();
     prepare?.(bed);
@@ -228,7 +234,10 @@ describe('a replay', () => {
   test('restores records that the checkpointed recovery point has not covered', async (bed, log) => {
     await bed.write(log, ['a', 'b']);
     await bed.manager.checkpoints.writeAll();
-    assert.match(String(bed.host.env.disk.readFile('/data/recovery-point-offset-checkpoint')), /orders 0 0\n/);
+    assert.match(
+      String(bed.host.env.disk.readFile('/data/recovery-point-offset-checkpoint')),
+      /orders 0 0\n/,
+    );
     bed.losePower();
     assert.equal(bed.file(SEGMENT).size, 0);
     await bed.start();
@@ -373,5 +382,6 @@ describe('after another program has used the directory, a replay', () => {
     await bed.asOtherProgram(() => bed.manager.shutdown());
     await bed.start();
     assert.deepEqual([await bed.values(), bed.journalPaths], [[], []]);
+    assert.ok(bed.sim.logLines.some(({ text }) => /not replayed, because another broker/.test(text)));
   });
 });
