@@ -19,8 +19,7 @@ export class ThreadShare extends DiskThreads {
 
   constructor(poolThreads: number, log: Log | undefined) {
     const quarter = Math.max(USUAL_THREADS, Math.floor(poolThreads / 4));
-    // Reserve one thread for other directories, and one for the stalled directory's lock renewal, which
-    // bypasses the share.
+    // Leaves one thread to durable writes, and one to other directories and to lock renewals, which bypass the share.
     const share = Math.max(1, Math.min(MAX_SHARE, quarter, poolThreads - 2));
     super(share);
     this.smallWrites = new WriteThread(log);

@@ -27,8 +27,8 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
     edits: [
       {
         file: 'src/kafka/log/local/log-loader.ts',
-        from: 'yield* segment.rewriteFrom(this.flushedTo);',
-        to: ';',
+        from: 'this.bytesToRewrite(segment)',
+        to: '0',
       },
       {
         file: 'src/kafka/log/replay/segment-replay.ts',

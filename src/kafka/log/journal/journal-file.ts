@@ -48,7 +48,7 @@ export class JournalFile {
     return Math.min(this.maxBytes, Math.max(this.size, share, MIN_GROWTH_BYTES));
   }
 
-  /** The bytes left for commits with entries. One more block is kept for the commit that ends a checkpoint. */
+  /** The bytes left for records. One more block is kept for a commit that cannot wait, as at the end of a checkpoint. */
   get room(): number {
     return this.capacity - this.position - BLOCK_BYTES;
   }

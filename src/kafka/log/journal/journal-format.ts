@@ -6,7 +6,7 @@ import { crc32c } from '../../../base/checksums.ts';
 export const BLOCK_BYTES = 4096;
 export const MAX_COMMITS_IN_FLIGHT = 4;
 export const COMMIT_HEADER_BYTES = 32;
-const ENTRY_HEADER_BYTES = 47;
+const ENTRY_HEADER_BYTES = 55;
 const CHECKSUM_BYTES = 4;
 
 /** One append to a log. It also voids the log's earlier entries from its position on, so an empty entry is a truncation. */
@@ -22,6 +22,8 @@ export interface JournalEntry {
   readonly endOffset: number;
   /** All records below this offset were durable when the entry was made. */
   readonly durableOffset: number;
+  /** The recovery point that a checkpoint would have stored then. */
+  readonly recoveryStart: number;
   readonly records: Buffer;
 }
 
@@ -80,6 +82,7 @@ export function encodeCommit(
     writer.int64(entry.startOffset);
     writer.int64(entry.endOffset);
     writer.int64(entry.durableOffset);
+    writer.int64(entry.recoveryStart);
     writer.uint32(entry.records.length);
     writer.copy(entry.records);
   }
@@ -124,6 +127,7 @@ export function* entriesOf({ body }: StoredCommit): Generator<JournalEntry, void
       startOffset: reader.int64(),
       endOffset: reader.int64(),
       durableOffset: reader.int64(),
+      recoveryStart: reader.int64(),
       records: reader.bytes(reader.uint32()),
     };
   }

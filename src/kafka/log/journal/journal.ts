@@ -77,6 +77,8 @@ export class Journal {
   private logs = new Set<JournaledLog>();
   private readonly queue = new Fifo<Queued>();
   private queuedBytes = 0;
+  /** They never wait for room: a roll waits for them, and the checkpoint that makes room may wait for that roll. */
+  private readonly truncations: Queued[] = [];
   private lastSequence = 0;
   private lastDurable = 0;
   private firstNeeded = 1;
@@ -108,12 +110,16 @@ export class Journal {
     return bytes < Math.min(LARGE_APPEND_BYTES, limits.fileBytes / 2) && this.queuedBytes < MAX_QUEUED_BYTES;
   }
 
-  /** `done` is called in the order of the entries, with false if the journal has stopped. */
-  add(entry: JournalEntry, log: JournaledLog | undefined, done: (isCommitted: boolean) => void): void {
+  /** `done` is called in the order of the entries, with false if the journal has stopped. A truncation can drop it. */
+  add(entry: JournalEntry, log: JournaledLog, done: (isCommitted: boolean) => void): void {
     const bytes = entryBytes(entry);
     this.queue.push({ entry, bytes, log, done });
     this.queuedBytes += bytes;
-    this.nameChange = Math.max(this.nameChange, log?.nameChange ?? 0);
+    this.nameChange = Math.max(this.nameChange, log.nameChange);
+    this.schedule();
+  }
+
+  private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
     this.deps.env.timers.soon(() => {
@@ -122,28 +128,36 @@ export class Journal {
     });
   }
 
-  /** Resolves when no replay can restore a log's records from a position on. The default is all of them. */
+  /**
+   * Resolves when no replay can restore a log's records from a position on. The default is all of them. The log's entries that
+   * are not in a commit yet are dropped.
+   */
   async truncate(name: string, segmentBaseOffset = 0, position = 0): Promise<void> {
-    const isEmpty = this.files.size + this.queue.length === 0 && this.checkpointing === undefined;
-    if (isEmpty || this.isStopped) return;
-    const offsets = { startOffset: 0, endOffset: 0, durableOffset: 0 };
+    for (const queued of this.queue.drain()) {
+      if (queued.entry.name === name) this.queuedBytes -= queued.bytes;
+      else this.queue.push(queued);
+    }
+    if (this.files.size === 0 || this.isStopped) return;
+    const offsets = { startOffset: 0, endOffset: 0, durableOffset: 0, recoveryStart: 0 };
     const entry = { name, topicId: '', segmentBaseOffset, position, records: Buffer.alloc(0), ...offsets };
-    await new Promise((resolve) => this.add(entry, undefined, resolve));
+    await new Promise((done) => {
+      this.truncations.push({ entry, bytes: entryBytes(entry), log: undefined, done });
+      this.schedule();
+    });
   }
 
   /** Starts all that can start now. */
   private work(): void {
     while (!this.isStopped && this.preparing === undefined) {
       const file = this.current;
-      const next = this.queue.peek();
+      const isUrgent = this.truncations.length > 0 || this.onCheckpointStored !== undefined;
       if (this.isExpired && this.checkpointing === undefined && file !== undefined)
         this.retire(file, 'remove');
-      else if (next === undefined && this.onCheckpointStored === undefined) return;
+      else if (this.queue.length === 0 && !isUrgent) return;
       else if (file === undefined || !this.deps.names.isDurable(this.nameChange))
         this.preparing = this.inBackground(this.prepare(), () => (this.preparing = undefined));
       else if (file.isGrowing || this.lastSequence - this.lastDurable === MAX_COMMITS_IN_FLIGHT) return;
-      else if (this.fits(file, COMMIT_HEADER_BYTES) || this.onCheckpointStored !== undefined)
-        this.commit(file);
+      else if (isUrgent || this.fits(file, COMMIT_HEADER_BYTES)) this.commit(file);
       else if (this.checkpointing === undefined) this.retire(file, 'reuse');
       else return;
     }
@@ -183,8 +197,8 @@ export class Journal {
 
   private commit(file: JournalFile): void {
     const { env, failures, progress, flushMs } = this.deps;
-    const taken: Queued[] = [];
-    let length = COMMIT_HEADER_BYTES;
+    const taken = this.truncations.splice(0);
+    let length = taken.reduce((sum, { bytes }) => sum + bytes, COMMIT_HEADER_BYTES);
     while (this.fits(file, length)) {
       const queued = this.queue.shift() as Queued;
       taken.push(queued);
@@ -293,7 +307,7 @@ export class Journal {
     this.expiry?.cancel();
     this.onCheckpointStored?.();
     await this.commits;
-    for (const { done } of this.queue.drain()) done(false);
+    for (const { done } of [...this.truncations.splice(0), ...this.queue.drain()]) done(false);
     await Promise.all([this.preparing, this.checkpointing]);
     for (const file of this.files) file.close();
   }

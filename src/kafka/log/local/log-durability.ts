@@ -106,6 +106,7 @@ export class LogDurability implements JournaledLog {
       startOffset: before.messageOffset,
       endOffset: logEnd.messageOffset,
       durableOffset: this.end.messageOffset,
+      recoveryStart: this.log.flusher.recoveryStart,
       records,
     };
     this.journal.add(entry, this, done);

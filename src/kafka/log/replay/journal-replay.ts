@@ -13,27 +13,27 @@ import type { JournalEntry } from '../journal/journal-format.ts';
 import { readPartitionMetadata } from '../local/partition-metadata.ts';
 import { RollMarkers } from '../local/roll-markers.ts';
 import { readJournal } from './journal-reader.ts';
-import { SegmentReplay } from './segment-replay.ts';
+import { type ReplayedLog, SegmentReplay } from './segment-replay.ts';
 
 /**
  * Writes the journal's records to their segments and syncs those. It creates no file and changes no intact batch, so it can be
- * repeated. Returns the offset below which each log is synced, by the name of its directory.
+ * repeated. The results are by the name of each log's directory.
  */
 export async function replayJournal(
   { disk, log }: Env,
   logDir: string,
   cleanShutdown: boolean,
   onLogDone: () => void,
-): Promise<Map<string, number>> {
-  const synced = new Map<string, number>();
+): Promise<Map<string, ReplayedLog>> {
+  const replayed = new Map<string, ReplayedLog>();
   const files = journalFilesIn(disk, logDir);
-  if (files.size === 0) return synced;
+  if (files.size === 0) return replayed;
   if (cleanShutdown) {
     log.warn(
       `The journal of ${logDir} is not replayed, because another broker has used the directory since and stopped cleanly. ` +
         'If the host had lost power before that, the newest records of that time are lost here',
     );
-    return synced;
+    return replayed;
   }
   const logs = readJournal(disk, files);
   if (logs === undefined) {
@@ -41,16 +41,14 @@ export async function replayJournal(
       `The journal of ${logDir} is damaged, and is not replayed. If the host has lost power, the newest records of its ` +
         'logs may be lost here. Replicas fetch them again from their leaders',
     );
-    return synced;
+    return replayed;
   }
   log.info(`Replaying the journal of ${logDir} into ${logs.size} logs`);
-  const changed: string[] = [];
   await mapConcurrently([...logs], CONCURRENT_SYNCS, async ([name, entries]) => {
-    const { syncedOffset, hasOtherRecords } = await replayLog(disk, `${logDir}/${name}`, entries);
-    synced.set(name, syncedOffset);
+    replayed.set(name, await replayLog(disk, `${logDir}/${name}`, entries));
     onLogDone();
-    if (hasOtherRecords) changed.push(name);
   });
+  const changed = [...replayed].flatMap(([name, { hasOtherRecords }]) => (hasOtherRecords ? name : []));
   if (changed.length > 0) {
     log.warn(
       `${changed.length} logs in ${logDir} have other records than its journal, and keep them. This is normal if another ` +
@@ -58,15 +56,15 @@ export async function replayJournal(
       { first: changed[0] },
     );
   }
-  return synced;
+  return replayed;
 }
 
 async function replayLog(
   disk: Disk,
   directory: string,
   entries: readonly JournalEntry[],
-): Promise<Pick<SegmentReplay, 'syncedOffset' | 'hasOtherRecords'>> {
-  let result = { syncedOffset: 0, hasOtherRecords: false };
+): Promise<ReplayedLog> {
+  const result = { syncedOffset: 0, recoveryStart: 0, hasOtherRecords: false };
   if (disk.stat(directory)?.kind !== 'directory') return result;
   const storedId = topicIdIn(disk, directory);
   const ofTopic = entries.filter(({ topicId }) => topicId === '' || topicId === (storedId ?? topicId));
@@ -81,10 +79,8 @@ async function replayLog(
       'update',
     );
     try {
-      const replay = new SegmentReplay(file, result.syncedOffset);
-      const isComplete = await runAsync(replay.write(own));
+      const isComplete = await runAsync(new SegmentReplay(file, result).write(own));
       await file.sync();
-      result = replay;
       if (!isComplete) break;
     } finally {
       file.close();

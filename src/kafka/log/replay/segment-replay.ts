@@ -9,29 +9,37 @@ import { BlockReader } from '../segment/block-reader.ts';
 /** Adjacent entries are compared and written together, up to about this size. */
 const CHUNK_BYTES = 1024 * 1024;
 
+/** What a replay has found out about a log. */
+export interface ReplayedLog {
+  /** The log is synced below this offset. */
+  syncedOffset: number;
+  /** Recovery may start with the segment of this offset. */
+  recoveryStart: number;
+  hasOtherRecords: boolean;
+}
+
 /**
  * Writes journal entries into one segment file. Another program may have truncated the file and written its own records, so
  * a batch is written only where the file has the same batch, or no intact one.
  */
 export class SegmentReplay {
-  /** Once the file is synced, the log is durable below this offset. */
-  syncedOffset: number;
-  hasOtherRecords = false;
+  private readonly log: ReplayedLog;
   private readonly file: DiskFile;
   private readonly reader: BlockReader;
   private readonly foundBytes: number;
   /** The end of the last entry that is in the file. */
   private end = 0;
 
-  constructor(file: DiskFile, syncedOffset: number) {
+  constructor(file: DiskFile, log: ReplayedLog) {
     this.file = file;
     this.reader = new BlockReader(file);
     this.foundBytes = file.size();
-    this.syncedOffset = syncedOffset;
+    this.log = log;
   }
 
   /** Returns false if it had to stop, because the file has other records or lacks those before an entry. */
   *write(entries: readonly JournalEntry[]): FileComputation<boolean> {
+    const { log } = this;
     for (const chunk of adjacent(entries)) {
       const position = chunk[0]?.position ?? 0;
       if (position > this.file.size()) return false;
@@ -39,12 +47,13 @@ export class SegmentReplay {
       const length = yield* this.writableBytes(records, position);
       // Equal bytes too: after a failed sync, Linux keeps their pages in its cache, but never writes them.
       this.file.write([records.subarray(0, length)], position);
-      this.hasOtherRecords = length < records.length;
-      if (this.hasOtherRecords) return false;
+      log.hasOtherRecords = length < records.length;
+      if (log.hasOtherRecords) return false;
       if (length > 0) this.end = position + length;
-      for (const { startOffset, endOffset, durableOffset } of chunk) {
-        this.syncedOffset = Math.max(this.syncedOffset, durableOffset);
-        if (this.syncedOffset >= startOffset) this.syncedOffset = Math.max(this.syncedOffset, endOffset);
+      for (const { startOffset, endOffset, durableOffset, recoveryStart } of chunk) {
+        log.recoveryStart = Math.max(log.recoveryStart, recoveryStart);
+        log.syncedOffset = Math.max(log.syncedOffset, durableOffset);
+        if (log.syncedOffset >= startOffset) log.syncedOffset = Math.max(log.syncedOffset, endOffset);
       }
     }
     return true;

@@ -217,6 +217,25 @@ describe('the journal', () => {
     assert.deepEqual(await bed.values(), ['a', 'b', 'c', 'd']);
   });
 
+  test(
+    'commits a truncation while it is full, because its checkpoint may need the next roll',
+    async (bed, log) => {
+      const others = await Promise.all(Array.from({ length: 12 }, (_, index) => bed.log(index + 1)));
+      await Promise.all(others.map((other) => bed.write(other, ['a'])));
+      await bed.write(log, ['a', 'b']);
+      Object.assign(bed.host.disk.faults, { minSyncMs: 20, maxSyncMs: 20 });
+      const filling = bed.write(await bed.log(1), Array(30).fill('x'.repeat(5000)));
+      await bed.sim.advance(70);
+      log.truncateTo(1);
+      log.roll();
+      await Promise.all([bed.write(log, ['c']), filling]);
+      bed.losePower();
+      await bed.start();
+      assert.deepEqual(await bed.values(), ['a', 'c']);
+    },
+    (bed) => Object.assign(bed.options, { journalLimits: { ...JOURNAL_LIMITS, fileBytes: 32_768 } }),
+  );
+
   test('holds at most 8 MiB for a stalled disk', async (bed, log) => {
     await bed.write(log, ['a']);
     const resume = bed.host.disk.stall();
@@ -265,6 +284,17 @@ describe('a replay', () => {
     await bed.start();
     const { logEndOffset, damage } = await bed.log();
     assert.deepEqual([logEndOffset, damage?.firstOffset], [2, 0]);
+  });
+
+  test('tells recovery that a full segment was flushed, so that damage at its end costs no later one', async (bed, log) => {
+    await bed.write(log, ['a', 'b']);
+    log.roll();
+    await bed.write(log, ['c', 'd']);
+    await bed.sim.advance(100);
+    bed.host.kill();
+    bed.flipBit(SEGMENT, bed.file(SEGMENT).size - 2);
+    await bed.start();
+    assert.equal((await bed.log()).logEndOffset, 4);
   });
 
   test('does not restore truncated records', async (bed, log) => {
