@@ -38,7 +38,9 @@ import { hasBursts, SwarmProducer } from './producer.ts';
 import { SwarmReader } from './reader.ts';
 import { RecoveryPointWatch } from './recovery-point-watch.ts';
 import type { Route } from './route.ts';
+import type { Site } from './site.ts';
 import { SlowReaders } from './slow-readers.ts';
+import { TrimmedTopic } from './trimmed-topic.ts';
 
 const TOPIC = 'numbers';
 const GROUP = 'readers';
@@ -101,6 +103,7 @@ class SingleBrokerRun implements SystemRun {
   private readonly reader: SwarmReader;
   private readonly slowReaders: SlowReaders;
   private readonly admin: Route;
+  private readonly trimmed: TrimmedTopic | undefined;
 
   constructor(sim: Simulation, settings: Readonly<Record<string, string>>, hasJointPowerLosses = false) {
     this.sim = sim;
@@ -125,6 +128,9 @@ class SingleBrokerRun implements SystemRun {
     this.addKeepers(sim.random.branch('offsets'));
     this.admin = this.routeOf('admin');
     this.reader = this.readerOf('checker', this.admin);
+    this.trimmed = hasJointPowerLosses
+      ? new TrimmedTopic(this.siteOf(this.routeOf('trimmer')), [])
+      : undefined;
     this.faults = [
       ...this.drawFaults(),
       ...(hasJointPowerLosses ? jointPowerLosses(sim, [this.zookeeper, this.broker]) : []),
@@ -139,15 +145,22 @@ class SingleBrokerRun implements SystemRun {
     this.broker.bringUp();
     await eventually(this.sim, 'the broker serves at first', () => this.broker.isServing, 30_000);
     await this.createTopic();
+    await this.trimmed?.create();
     this.producing = this.producers.map((producer) => this.keptInMind(producer.run()));
-    this.consuming = [...this.members, ...this.keepers].map((each) => this.keptInMind(each.run()));
+    this.consuming = this.clients.map((each) => this.keptInMind(each.run()));
   }
 
   judge(): void {
     if (this.broken !== undefined) throw this.broken;
     // The watch parses segments, which it cannot do after damage.
     if (!this.phases.hasBegun) this.recoveryPoints.look(this.broker.host, this.broker.server?.broker);
+    this.trimmed?.check();
     this.history.judge();
+  }
+
+  /** The clients that run until the group has caught up. */
+  private get clients(): (GroupMember | OffsetKeeper | TrimmedTopic)[] {
+    return [...this.members, ...this.keepers, ...(this.trimmed === undefined ? [] : [this.trimmed])];
   }
 
   /** A background failure fails the run. */
@@ -184,18 +197,22 @@ class SingleBrokerRun implements SystemRun {
     });
     void this.keptInMind(catchingUp);
     await eventually(sim, 'the group catches up', () => caughtUp, SETTLE_WITHIN_MS, why);
-    for (const each of [...this.members, ...this.keepers]) each.isOver = true;
+    for (const each of this.clients) each.isOver = true;
     await Promise.all(this.consuming);
     await this.checkIndexes();
     this.history.judgeEnd();
-    await this.phases.play({
-      sim,
-      route: this.admin,
+    await this.phases.play(this.siteOf(this.admin));
+  }
+
+  private siteOf(route: Route): Site {
+    return {
+      sim: this.sim,
+      route,
       brokers: [this.broker],
       routeOf: (hostName) => this.routeOf(hostName),
       controller: () => 0,
       stateOf: () => ({ leader: 0, isr: [0], replicas: [0] }),
-    });
+    };
   }
 
   counts(): Record<string, number> {
@@ -206,6 +223,7 @@ class SingleBrokerRun implements SystemRun {
       fetches: countOf('fetched'),
       commits: countOf('committed'),
       offsetsRead: countOf('offset read'),
+      ...this.trimmed?.counts,
       ...this.phases.counts,
       lives: this.broker.life,
       zooKeeperLives: this.zookeeper.life,

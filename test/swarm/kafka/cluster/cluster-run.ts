@@ -19,6 +19,7 @@ import { SwarmReader } from '../reader.ts';
 import type { Route } from '../route.ts';
 import { SlowReaders } from '../slow-readers.ts';
 import { STREAMING_HOST, StreamingProducer } from '../streaming-producer.ts';
+import { TrimmedTopic } from '../trimmed-topic.ts';
 import { AdminRequests } from './admin-requests.ts';
 import { clusterFaults } from './cluster-faults.ts';
 import { CommittedLogs } from './committed-logs.ts';
@@ -87,6 +88,7 @@ class ClusterRun implements SystemRun {
   private readonly keepers: OffsetKeeper[] = [];
   private readonly readers: { reader: SwarmReader; route: Route; random: SimRandom }[] = [];
   private readonly operator: Operator;
+  private readonly trimmed: TrimmedTopic | undefined;
   private readonly slowReaders: SlowReaders;
   private readonly admin: Route;
   private readonly checker: SwarmReader;
@@ -137,6 +139,7 @@ class ClusterRun implements SystemRun {
     this.streaming = hasStreams ? this.makeStreaming(streams) : undefined;
     const powerLost = (broker: number): void => this.saw({ kind: 'power lost', broker });
     const { brokers, zooKeepers } = this;
+    if (losesPower) this.trimmed = new TrimmedTopic(this.siteOf(this.routeOf('trimmer')), brokers.logDirs);
     const faults = clusterFaults({ ...shape, sim, tap, brokers, zooKeepers, powerLost });
     this.trouble = trouble;
     this.troubles = troubles;
@@ -152,6 +155,7 @@ class ClusterRun implements SystemRun {
     await bringUpAll(this, SERVE_AT_FIRST_WITHIN_MS);
     for (const topic of shape.topics) await this.createTopic(topic);
     await this.createGroup();
+    await this.trimmed?.create();
     const streams = this.streaming === undefined ? [] : [this.streaming];
     this.producing = [...this.producers, ...streams].map((producer) => this.keptInMind(producer.run()));
     this.work = [
@@ -159,6 +163,7 @@ class ClusterRun implements SystemRun {
       ...this.readers.map((reader) => this.readFromAny(reader)),
       this.operator.run(),
       this.drifter.run(),
+      this.trimmed?.run() ?? Promise.resolve(),
     ].map((work) => this.keptInMind(work));
     if (this.trouble !== undefined)
       this.troubling = this.keptInMind(this.makeStage().play(this.trouble.play));
@@ -171,6 +176,7 @@ class ClusterRun implements SystemRun {
     // The taps read the logs, so they would meet the damage before any client does.
     if (!this.phases.hasBegun) this.brokers.look();
     this.durability.look((...which) => this.brokers.heardOf(...which));
+    this.trimmed?.check();
     this.history.judge();
   }
 
@@ -181,6 +187,7 @@ class ClusterRun implements SystemRun {
     this.isOver = true;
     this.operator.isOver = true;
     this.drifter.isOver = true;
+    if (this.trimmed !== undefined) this.trimmed.isOver = true;
     await bringUpAll(this, SETTLE_WITHIN_MS);
     for (const producer of this.producers) producer.isOver = true;
     if (this.streaming !== undefined) this.streaming.isOver = true;
@@ -201,7 +208,7 @@ class ClusterRun implements SystemRun {
     await this.replicasAreEqual();
     await checkReplay(sim, brokers.histories, tap);
     this.history.judgeEnd();
-    await this.phases.play(siteOf(this, tap, this.admin, (hostName) => this.routeOf(hostName)));
+    await this.phases.play(this.siteOf(this.admin));
     if (this.phases.hasBegun) return;
     await this.makeStage().play((stage) => {
       // This client measures the brokers' availability, so it is no slow reader.
@@ -223,11 +230,16 @@ class ClusterRun implements SystemRun {
       controllers: countOf('controller'),
       clusterEvents: this.brokers.histories.reduce((sum, history) => sum + history.read().cursor.sequence, 0),
       recovered: this.lostHost?.checked ?? 0,
+      ...this.trimmed?.counts,
       ...this.phases.counts,
       lapses: this.durability.count,
       actions: this.operator.actions,
       lives: this.brokers.servers.reduce((sum, { life }) => sum + life, 0),
     };
+  }
+
+  private siteOf(route: Route) {
+    return siteOf(this, this.tap, route, (hostName) => this.routeOf(hostName));
   }
 
   private makeStage(): Stage {

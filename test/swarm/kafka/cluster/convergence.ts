@@ -4,6 +4,7 @@ import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { Metadata } from '../../../support/kafka/pairs.ts';
 import { InvariantViolation } from '../../invariant.ts';
 import type { Route } from '../route.ts';
+import { TRIMMED_TOPIC } from '../trimmed-topic.ts';
 import { firstDifference } from './committed-logs.ts';
 import type { SeenBatch } from './observation.ts';
 import type { ZooKeeperTap } from './zookeeper-tap.ts';
@@ -82,11 +83,16 @@ export function requireEqualReplicas(
   options: { highWatermark: number; isCompacted: boolean },
 ): void {
   const name = 'replicas are equal in the end';
+  // Each replica deletes its trimmed segments in its own time.
+  const starts = [...logs.values()].map((batches) => batches?.[0]?.baseOffset ?? options.highWatermark);
+  const from = partition.startsWith(TRIMMED_TOPIC) ? Math.max(...starts) : 0;
   let first: { broker: number; batches: readonly SeenBatch[] } | undefined;
   for (const [broker, batches] of logs) {
     if (batches === undefined)
       throw new InvariantViolation(name, `broker ${broker} has no log of ${partition}`);
-    const below = batches.filter(({ lastOffset }) => lastOffset < options.highWatermark);
+    const below = batches.filter(
+      ({ lastOffset }) => lastOffset >= from && lastOffset < options.highWatermark,
+    );
     first ??= { broker, batches: below };
     const at =
       firstDifference(first.batches, below, options.isCompacted) ??

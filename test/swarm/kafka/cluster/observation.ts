@@ -20,7 +20,7 @@ export interface ReplicaState extends BrokerIncarnation {
   readonly leaderEpoch: number;
   readonly isLeader: boolean;
   readonly isCompacted: boolean;
-  /** The log start offset, for a topic that its coordinator prunes. */
+  /** The log start offset, for a topic whose older records are deleted. */
   readonly prunedBelow?: number;
   /** Its batches from one offset up to another; undefined when it cannot be read. */
   read(from: number, to: number): SeenBatch[] | undefined;

@@ -4,6 +4,7 @@ import type { Partition } from '../../../../src/kafka/replica/partition/partitio
 import type { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { shareGroupStateTopic } from '../../../../src/wire/kafka/topic-name.ts';
+import { TRIMMED_TOPIC } from '../trimmed-topic.ts';
 import type { BrokerIncarnation, ClusterObservation, ReplicaState, SeenBatch } from './observation.ts';
 import type { PartitionNames } from './partition-names.ts';
 
@@ -114,7 +115,7 @@ export class ReplicaTap {
     const isCompacted = log.config.compact || this.compacted.has(topic);
     const read = (start: number, end: number): SeenBatch[] | undefined =>
       readBatches(log, Math.max(start, log.logStartOffset), end);
-    const prunedBelow = topic === shareGroupStateTopic ? log.logStartOffset : 0;
+    const prunedBelow = topic === shareGroupStateTopic || topic === TRIMMED_TOPIC ? log.logStartOffset : 0;
     const sight = { ...this.life, partition: name, leaderEpoch, isLeader, isCompacted, prunedBelow, read };
     if (!isSame || before.leaderEpoch !== leaderEpoch || before.isLeader !== isLeader) {
       this.tell({ kind: 'role', ...sight, logEnd: log.logEndOffset, highWatermark });
