@@ -81,12 +81,14 @@ async function choose(
   return furthestOf(online.length > 0 ? online : rivals);
 }
 
-/** Picks the copy with the latest leader epoch and, among those, the highest end offset. */
+/** Picks the copy with the latest leader epoch and, among those, the highest end offset, then the highest start offset. */
 function furthestOf(logs: readonly UnifiedLog[]): UnifiedLog {
   return logs.reduce((furthest, log) => (isFurther(log, furthest) ? log : furthest));
 }
 
 function isFurther(log: UnifiedLog, other: UnifiedLog): boolean {
   const [epoch, otherEpoch] = [log.latestEpoch ?? -1, other.latestEpoch ?? -1];
-  return epoch === otherEpoch ? log.logEndOffset > other.logEndOffset : epoch > otherEpoch;
+  if (epoch !== otherEpoch) return epoch > otherEpoch;
+  if (log.logEndOffset !== other.logEndOffset) return log.logEndOffset > other.logEndOffset;
+  return log.replicatedStartOffset > other.replicatedStartOffset;
 }

@@ -8,6 +8,8 @@ export class LogCheckpoints {
   private readonly context: LogContext;
   private readonly directories: ReadonlyMap<string, LogDirectory>;
   private readonly isShutDown: () => boolean;
+  /** The offset of each log's last {@link writeLogStart}. A checkpoint from before this start may not be durable. */
+  private readonly writtenLogStarts = new WeakMap<UnifiedLog, number>();
 
   constructor(
     context: LogContext,
@@ -25,12 +27,43 @@ export class LogCheckpoints {
 
   /**
    * Called after a truncation. Resolves once the recovery point is low enough for recovery to validate the
-   * records that replace the truncated ones.
+   * records that replace the truncated ones, and no earlier log start offset can hide them.
    */
-  lowerRecoveryPoint({ logDir }: UnifiedLog): Promise<void> {
+  lowerRecoveryPoint(log: UnifiedLog): Promise<void> {
+    const mayHaveLowerStart = log.logStartOffset >= log.logEndOffset;
+    const write = async (directory: LogDirectory): Promise<void> => {
+      await directory.writeRecoveryPoints();
+      if (mayHaveLowerStart) await this.writeLogStartIn(directory, log);
+    };
+    return this.checkpoint(write, this.directoriesOf(log), 'until written');
+  }
+
+  /** Whether {@link writeLogStart} has stored the log's current start offset. */
+  isLogStartWritten(log: UnifiedLog): boolean {
+    return (this.writtenLogStarts.get(log) ?? 0) === log.replicatedStartOffset;
+  }
+
+  /** The offset below which no crash brings records back. */
+  durableLogStart(log: UnifiedLog): number {
+    if (this.isLogStartWritten(log)) return log.logStartOffset;
+    return Math.min(this.writtenLogStarts.get(log) ?? 0, log.logStartOffset);
+  }
+
+  /** Resolves when {@link durableLogStart} has reached the log's current start offset, or its directory has failed. */
+  writeLogStart(log: UnifiedLog): Promise<void> {
+    const write = (directory: LogDirectory) => this.writeLogStartIn(directory, log);
+    return this.checkpoint(write, this.directoriesOf(log), 'until written');
+  }
+
+  private async writeLogStartIn(directory: LogDirectory, log: UnifiedLog): Promise<void> {
+    const offset = log.replicatedStartOffset;
+    await directory.writeLogStarts();
+    this.writtenLogStarts.set(log, offset);
+  }
+
+  private directoriesOf({ logDir }: UnifiedLog): LogDirectory[] {
     const directory = this.directories.get(logDir);
-    const directories = directory === undefined ? [] : [directory];
-    return this.checkpoint((each) => each.writeRecoveryPoints(), directories, 'until written');
+    return directory === undefined ? [] : [directory];
   }
 
   /** Like {@link lowerRecoveryPoint}, for truncations that loading has found. */

@@ -34,7 +34,7 @@ const FORMAT: CheckpointFormat<PartitionOffset> = {
 
 /**
  * A file with one offset per partition of a log directory: `recovery-point-offset-checkpoint` (durable up to
- * here), `log-start-offset-checkpoint` (for logs that start inside a segment),
+ * here), `log-start-offset-checkpoint` (deleted up to here),
  * `replication-offset-checkpoint` (the high watermark) or `cleaner-offset-checkpoint` (compacted up to here).
  */
 export class OffsetCheckpoint {

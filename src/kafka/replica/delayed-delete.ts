@@ -23,7 +23,7 @@ export interface StartedDelete {
   readonly result: PartitionDeleted;
 }
 
-/** A DeleteRecords request that waits until every live replica has raised its log start offset. */
+/** A DeleteRecords request that waits until every live replica has raised its log start offset durably. */
 export class DelayedDelete implements DelayedOperation {
   onComplete: ((results: PartitionDeleted[]) => void) | undefined;
   private readonly source: PartitionSource;

@@ -262,12 +262,14 @@ export class LogDirMoves {
 
   private async finish(move: Move, log: UnifiedLog, isCurrent: () => boolean): Promise<void> {
     const { partition, future } = move;
+    const { checkpoints } = this.options.logManager;
     if (!move.isReady) {
       await future.flushFullSegments();
       if (!isCurrent()) return;
     }
     if (!move.isReady || this.isLessDurable(future, log)) {
       await future.flush();
+      if (!checkpoints.isLogStartWritten(future)) await checkpoints.writeLogStart(future);
       if (!move.isReady && isCurrent()) await this.options.logManager.nameFuture(future);
       move.isReady = true;
       if (!isCurrent()) return;
@@ -290,10 +292,11 @@ export class LogDirMoves {
 
   /**
    * Records that count as flushed in the log must be flushed in the copy too. A flush in progress is repeated
-   * on the copy.
+   * on the copy. The copy's log start must be durable too, or a crash would bring deleted records back.
    */
   private isLessDurable(future: UnifiedLog, log: UnifiedLog): boolean {
-    return future.recoveryPoint < log.recoveryPoint;
+    const logStart = this.options.logManager.checkpoints.durableLogStart(future);
+    return future.recoveryPoint < log.recoveryPoint || logStart < log.logStartOffset;
   }
 
   private guard(move: Move, action: () => void): boolean {

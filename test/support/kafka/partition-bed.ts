@@ -48,6 +48,7 @@ export class PartitionBed {
       brokerEpoch: () => 10,
       liveBrokerEpoch: (id) => this.live.get(id),
       metadataOf: () => this.metadata,
+      durableLogStart: ({ logStartOffset }) => logStartOffset,
       minInsyncReplicas: () => this.minIsr,
     };
     const listener: PartitionListener = {

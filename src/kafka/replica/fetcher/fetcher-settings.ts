@@ -1,4 +1,5 @@
 import type { EventRecorder } from '../../../events/event.ts';
+import type { LogCheckpoints } from '../../log/log-checkpoints.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
 import type { ReplicationProtocol } from './leader-port.ts';
 
@@ -18,5 +19,6 @@ export interface FetcherSettings {
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   readonly quota: ReplicaQuota;
+  readonly checkpoints: LogCheckpoints;
   readonly events: EventRecorder;
 }

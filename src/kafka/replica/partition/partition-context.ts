@@ -2,6 +2,7 @@ import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import type { Timers } from '../../../env/timers.ts';
 import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
 import type { IsrChanges } from './isr-changes.ts';
 import type { ReplicaCounts } from './replica-counts.ts';
@@ -22,6 +23,8 @@ export interface PartitionContext {
   liveBrokerEpoch(brokerId: number): number | undefined;
   /** The partition in the metadata cache. */
   metadataOf(topicPartition: TopicPartition): PartitionImage | undefined;
+  /** The offset below which no crash brings a log's records back. */
+  durableLogStart(log: UnifiedLog): number;
   /** `min.insync.replicas` of a topic. */
   minInsyncReplicas(topic: string): number;
 }

@@ -486,6 +486,7 @@ describe('DeleteRecords on a leader with a live follower', () => {
         { topicPartition: A, offset: 9 },
         { topicPartition: B, offset: 0 },
       ]);
+      await bed.env.pass();
       await (meanwhile === 'broker leaves' ? setLive(1) : meanwhile(bed));
       await bed.env.pass(100);
       const [first, ...others] = (await deleted).map(({ error }) => errorOf(error).name);

@@ -29,6 +29,7 @@ it('a leader asks again and again for an ISR that cannot be sent, and logs that 
     brokerEpoch: () => 1,
     liveBrokerEpoch: () => 1,
     metadataOf: () => undefined,
+    durableLogStart: () => 0,
     minInsyncReplicas: () => 1,
   };
   const log = (await loadedManager(env)).getOrCreate(A, { isNew: true, topicId: undefined });

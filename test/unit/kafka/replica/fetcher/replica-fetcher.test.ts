@@ -45,6 +45,7 @@ async function following({ protocol = '3.9-IV0', epochs = [1, 1, 3, 3], topicId 
     ...replicaManagerOptions(ME, bed.manager).fetching,
     brokerId: ME,
     brokerEpoch: () => 10,
+    checkpoints: bed.manager.checkpoints,
     protocol: replicationProtocol(protocol),
     events: { record: ({ cause }: { cause: string }) => truncations.push(cause) },
     quota: {
@@ -469,7 +470,7 @@ describe('a fetcher whose log has the epochs 1, 1, 3, 3', () => {
     assert.equal(await bed.next(), 'fetch 4, epoch 3');
   });
 
-  it('reports a change of an idle partition in the next fetch after it is activated', async () => {
+  it("reports an idle partition's new log start once it is activated and the offset is checkpointed", async () => {
     const bed = await following();
     const nextLogStarts = async () => {
       await bed.respond({}, { sessionId: 7 });
@@ -479,6 +480,7 @@ describe('a fetcher whose log has the epochs 1, 1, 3, 3', () => {
     bed.log.maybeIncrementLogStartOffset(1, 'retention');
     assert.deepEqual(await nextLogStarts(), []);
     bed.fetcher.activate(bed.followed.partition.key);
+    assert.deepEqual(await nextLogStarts(), []);
     assert.deepEqual(await nextLogStarts(), [1]);
   });
 });
@@ -519,6 +521,7 @@ describe('the fetchers of a broker', () => {
       ...replicaManagerOptions(ME, bed.manager).fetching,
       brokerId: ME,
       brokerEpoch: () => 1,
+      checkpoints: bed.manager.checkpoints,
       connect,
     });
     const follow = (id: number, leaderEpoch: number) =>
@@ -548,6 +551,7 @@ describe('the fetchers of a broker', () => {
       ...replicaManagerOptions(ME, bed.manager).fetching,
       brokerId: ME,
       brokerEpoch: () => 1,
+      checkpoints: bed.manager.checkpoints,
       fetchersPerLeader: () => count,
       connect: (_, slot) => {
         slots.add(slot);
