@@ -296,7 +296,9 @@ export class LogDirMoves {
    */
   private isLessDurable(future: UnifiedLog, log: UnifiedLog): boolean {
     const logStart = this.options.logManager.checkpoints.durableLogStart(future);
-    return future.recoveryPoint < log.recoveryPoint || logStart < log.logStartOffset;
+    return (
+      future.durability.end.messageOffset < log.durability.end.messageOffset || logStart < log.logStartOffset
+    );
   }
 
   private guard(move: Move, action: () => void): boolean {
