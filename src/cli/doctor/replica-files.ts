@@ -8,6 +8,8 @@ import {
   STRAY_LOGS_KEY,
   UNASSIGNED_LOG_REMEDY,
   UNASSIGNED_LOGS_KEY,
+  UNKNOWN_OUTCOME_REMEDY,
+  UNKNOWN_OUTCOME_TEXT,
 } from '../../base/log-directory-status.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
@@ -34,7 +36,7 @@ async function checkFilesOf(admin: Admin, id: number): Promise<Finding[]> {
     const message = `broker ${id}: cannot check for damage, missing segments and unused directories: ${config.message}`;
     return [{ check: 'brokers', verdict: 'unknown', message }];
   }
-  return REPORTS.flatMap(({ key, text, remedy }): Finding[] => {
+  return REPORTS.flatMap(({ key, text, remedy: usual }): Finding[] => {
     const value = config?.entries.find(({ name }) => name === key)?.value;
     if (typeof value !== 'string') return [];
     const { count, paths }: PathList = JSON.parse(value);
@@ -42,6 +44,7 @@ async function checkFilesOf(admin: Admin, id: number): Promise<Finding[]> {
     const more =
       count > paths.length ? ` and ${count - paths.length} more, which the broker's log names` : '';
     const message = `broker ${id}: ${text} ${paths.join(', ')}${more}`;
+    const remedy = message.includes(UNKNOWN_OUTCOME_TEXT) ? `${usual}. ${UNKNOWN_OUTCOME_REMEDY}` : usual;
     return [{ check: 'brokers', verdict: key === DAMAGED_LOGS_KEY ? 'problem' : 'warning', message, remedy }];
   });
 }

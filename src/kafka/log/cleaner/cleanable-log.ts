@@ -2,7 +2,7 @@ import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
 import type { FileComputation } from '../common/file-io.ts';
 import type { LogConfig } from '../common/log-config.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
-import { collectAborted, verifyAborted } from '../local/aborted-transactions.ts';
+import { collectAborted, findUnknownOutcome, verifyAborted } from '../local/aborted-transactions.ts';
 import type { HotTail } from '../local/hot-tail.ts';
 import type { LocalLog } from '../local/local-log.ts';
 import type { LogOffsets } from '../local/log-offsets.ts';
@@ -100,6 +100,8 @@ export class CleanableLog {
 
   *abortedTransactions(from: number, to: number): FileComputation<AbortedTransactionEntry[]> {
     yield* verifyAborted(this.local.segments, from, to);
+    const unknown = findUnknownOutcome(this.local.segments, from, to);
+    if (unknown !== undefined) throw unknown.error;
     return collectAborted(this.local.segments, from, to);
   }
 

@@ -4,7 +4,7 @@ import { scanHeaders } from '../segment/batch-scan.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import { unlessDamaged } from '../segment/segment-damage.ts';
 import type { Segments } from '../segment/segments.ts';
-import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
+import { type AbortedTransactionEntry, UNKNOWN_OUTCOME } from '../segment/transaction-index.ts';
 
 /** Small transactions are close together, and reading their batches one by one would take far longer than the fetch. */
 const READ_AHEAD_BYTES = 32 * 1024;
@@ -26,6 +26,20 @@ export function collectAborted(
   return found;
 }
 
+/** Where the first transaction with an unknown outcome in [startOffset, upperBound) begins, and the error for its readers. */
+export function findUnknownOutcome(
+  segments: Segments,
+  startOffset: number,
+  upperBound: number,
+): { readonly firstOffset: number; readonly error: Error } | undefined {
+  const entry = collectAborted(segments, startOffset, upperBound).find(
+    ({ producerId }) => producerId === UNKNOWN_OUTCOME,
+  );
+  if (entry === undefined) return undefined;
+  const segment = segments.floor(entry.lastOffset) ?? segments.active;
+  return { firstOffset: entry.firstOffset, error: segment.noteUnknownOutcome(entry) };
+}
+
 /**
  * A transaction index has no checksum. This compares the entries that {@link collectAborted} would use with the first batch
  * and the marker of their transactions, once after they were loaded. Throws CorruptBatchError for a difference.
@@ -42,6 +56,7 @@ export function* verifyAborted(
       startOffset,
       upperBound,
     )) {
+      if (producerId === UNKNOWN_OUTCOME) continue;
       for (const offset of [firstOffset, lastOffset]) {
         const matches = (header: Header | undefined): boolean =>
           header?.producerId === producerId && header.isControl === (offset === lastOffset);

@@ -2,8 +2,11 @@ import { MalformedError } from '../../../base/malformed-error.ts';
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import type { FileComputation } from '../common/file-io.ts';
 import { scanBatches } from '../segment/batch-scan.ts';
+import { hasRaisedOffset } from '../segment/intact-batches.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import type { Segments } from '../segment/segments.ts';
+import { MARKER_BYTES, originalOf } from '../segment/skipped-batches.ts';
+import { UNKNOWN_OUTCOME } from '../segment/transaction-index.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 
 /** Bytes replayed per turn on a running broker: about 2,000 of the smallest batches. */
@@ -72,21 +75,47 @@ export function* producersAt(
     if (state.replay(batch) !== undefined && batch.lastOffset < highWatermark)
       state.onHighWatermark(highWatermark);
   };
+  let isWhole = true;
   for (const segment of segments.range(from, to))
-    yield* replaySegment(segment, { from, to }, replay, STEP_BYTES);
+    if (!(yield* replaySegment(segment, { from, to }, replay, STEP_BYTES))) isWhole = false;
+  if (!isWhole) restoreOpenTransactions(state, present, segments);
   return state;
 }
 
+/**
+ * After a replay that may have missed markers, takes the open transactions from what the log knew before the damage. Those that
+ * are neither open now nor aborted later were committed, so no later marker must decide them.
+ */
+function restoreOpenTransactions(
+  state: ProducerStateManager,
+  present: ProducerStateManager,
+  segments: Segments,
+): void {
+  const to = state.mapEndOffset;
+  const aborted = segments
+    .range(to, Number.POSITIVE_INFINITY)
+    .flatMap(({ transactionIndex }) => [...transactionIndex.all()]);
+  const later = [...aborted.filter(({ lastOffset }) => lastOffset >= to), ...present.openTransactions];
+  const open = later.filter(({ firstOffset }) => firstOffset < to);
+  if (open.every(({ producerId }) => producerId !== UNKNOWN_OUTCOME)) state.openTransactions = open;
+}
+
+/** Returns false if damage may have hidden a marker. */
 function* replaySegment(
   segment: LogSegment,
   { from, to }: { readonly from: number; readonly to: number },
   replay: (batch: RecordBatch) => void,
   chunkBytes?: number,
-): FileComputation<void> {
+): FileComputation<boolean> {
   const { records, sizeBytes, cuts } = segment;
   let next = Math.max(from, segment.baseOffset);
   let isStopped = false;
-  const visit = (batch: RecordBatch): boolean => {
+  let isWhole = true;
+  const visit = (found: RecordBatch): boolean => {
+    const isDamaged = found.sizeInBytes === MARKER_BYTES && !found.isValid();
+    const batch = isDamaged ? originalOf(found.bytes(), { from: next, to: Number.POSITIVE_INFINITY }) : found;
+    if (next < to && (batch === undefined || hasRaisedOffset(batch, next))) isWhole = false;
+    if (batch === undefined) return true;
     isStopped = batch.lastOffset >= to;
     if (isStopped) return false;
     next = batch.nextOffset;
@@ -104,4 +133,5 @@ function* replaySegment(
   // An unreadable block may be readable later. The replica would then look intact, with a wrong state of its transactions.
   if (records.readError !== undefined && !isStopped && end !== sizeBytes && next < to)
     throw segment.failedRead(cuts, next, 'the state of its producers cannot be read');
+  return isWhole && (isStopped || end === sizeBytes || next >= to);
 }

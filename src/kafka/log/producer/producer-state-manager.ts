@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { getOrPut } from '../../../base/collections.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
 import type { Clock } from '../../../env/clock.ts';
@@ -23,6 +24,8 @@ export interface CompletedTransaction {
   readonly lastStableOffset: number;
   readonly aborted: boolean;
 }
+
+export type OpenTransaction = Pick<CompletedTransaction, 'producerId' | 'firstOffset'>;
 
 interface UnreplicatedTransaction {
   readonly firstOffset: LogOffsetMetadata;
@@ -84,6 +87,32 @@ export class ProducerStateManager {
 
   hasOpenTransaction(producerId: bigint): boolean {
     return this.producers.get(producerId)?.currentTransactionFirstOffset !== undefined;
+  }
+
+  /** Oldest first. They are set where damage has hidden markers from a replay. */
+  get openTransactions(): OpenTransaction[] {
+    const open = [...this.producers.values()].flatMap(
+      ({ producerId, currentTransactionFirstOffset: firstOffset }) =>
+        firstOffset === undefined ? [] : { producerId, firstOffset },
+    );
+    return open.sort((a, b) => a.firstOffset - b.firstOffset);
+  }
+
+  set openTransactions(open: readonly OpenTransaction[]) {
+    for (const entry of this.producers.values()) entry.currentTransactionFirstOffset = undefined;
+    for (const { producerId, firstOffset } of open)
+      getOrPut(
+        this.producers,
+        producerId,
+        () => new ProducerStateEntry(producerId),
+      ).currentTransactionFirstOffset = firstOffset;
+    this.listOpenTransactions();
+  }
+
+  private listOpenTransactions(): void {
+    this.open = new Map(
+      this.openTransactions.map(({ firstOffset }) => [firstOffset, offsetOnly(firstOffset)]),
+    );
   }
 
   active(): ActiveProducer[] {
@@ -298,16 +327,13 @@ export class ProducerStateManager {
   private load(entries: readonly ProducerStateEntry[]): void {
     const [nowMs, wallMs] = [this.clock.monotonicMs(), this.clock.nowMs()];
     const maxMs = Math.max(0, this.expirationMs() - KNOWN_AFTER_LOAD_MS);
-    const firstOffsets: number[] = [];
     this.loadedMs = nowMs;
     for (const entry of entries) {
       const idleMs = Math.max(0, wallMs - Number(entry.lastTimestamp));
       entry.lastSeenMs = nowMs - Math.min(idleMs, maxMs);
       this.producers.set(entry.producerId, entry);
-      const first = entry.currentTransactionFirstOffset;
-      if (first !== undefined) firstOffsets.push(first);
     }
-    for (const first of firstOffsets.sort((a, b) => a - b)) this.open.set(first, offsetOnly(first));
+    this.listOpenTransactions();
   }
 
   /** Removes expired producers, except those with an open transaction. */

@@ -12,6 +12,12 @@ const ENTRY_BYTES = 34;
 const OPTIONS = { keptBytes: 256 * 1024, isSparse: false };
 const CURRENT_VERSION = 0;
 
+/**
+ * The producer id of an entry that recovery adds where a damaged marker may have ended transactions. The records from its first
+ * to its last offset may be committed or aborted.
+ */
+export const UNKNOWN_OUTCOME = -1n;
+
 /** A transaction aborted in this partition, with the last stable offset at the time of its marker. */
 export interface AbortedTransactionEntry {
   readonly producerId: bigint;

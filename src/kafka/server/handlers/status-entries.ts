@@ -5,6 +5,7 @@ import {
   type PathList,
   STRAY_LOGS_KEY,
   UNASSIGNED_LOGS_KEY,
+  UNKNOWN_OUTCOME_TEXT,
 } from '../../../base/log-directory-status.ts';
 import { listAsync } from '../../../env/off-thread.ts';
 import type { ConfigEntry } from '../../api/configs/config-rules.ts';
@@ -47,7 +48,12 @@ function isDiskFull({ logs }: Dependencies): boolean {
 
 function damagedLogs({ logs }: Dependencies): PathList {
   const damages = [...logs.allLogs()].flatMap(({ damage }) => damage ?? []);
-  return pathList(damages.map(({ path, firstOffset }) => `${path} (offset ${firstOffset})`));
+  return pathList(
+    damages.map(({ path, firstOffset, unknownFrom }) => {
+      const unknown = unknownFrom === undefined ? '' : `; ${UNKNOWN_OUTCOME_TEXT} ${unknownFrom}`;
+      return `${path} (offset ${firstOffset}${unknown})`;
+    }),
+  );
 }
 
 function incompleteLogs({ logs }: Dependencies): PathList {
