@@ -292,6 +292,11 @@ export class DamagedReplica {
 
   /** The documented remedy. */
   private async replace(broker: number): Promise<void> {
+    // A damaged replica is offline while it hands over its leadership.
+    await this.operator.require(
+      `broker ${broker} has its log`,
+      () => this.operator.logOf(broker) !== undefined,
+    );
     const { disk, directory } = this.placeOf(broker);
     await this.operator.stop(broker);
     removeTree(disk, directory);
