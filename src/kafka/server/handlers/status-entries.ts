@@ -7,6 +7,7 @@ import {
   STRAY_LOGS_KEY,
   type StalledLogDir,
   UNASSIGNED_LOGS_KEY,
+  UNKNOWN_OUTCOME_TEXT,
 } from '../../../base/log-directory-status.ts';
 import { listAsync } from '../../../env/off-thread.ts';
 import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
@@ -63,7 +64,12 @@ function stalledLogDirs({ logs, config }: Dependencies): StalledLogDir[] {
 
 function damagedLogs({ logs }: Dependencies): PathList {
   const damages = [...logs.allLogs()].flatMap(({ damage }) => damage ?? []);
-  return pathList(damages.map(({ path, firstOffset }) => `${path} (offset ${firstOffset})`));
+  return pathList(
+    damages.map(({ path, firstOffset, unknownFrom }) => {
+      const unknown = unknownFrom === undefined ? '' : `; ${UNKNOWN_OUTCOME_TEXT} ${unknownFrom}`;
+      return `${path} (offset ${firstOffset}${unknown})`;
+    }),
+  );
 }
 
 function incompleteLogs({ logs }: Dependencies): PathList {
