@@ -239,7 +239,10 @@ export class ControllerTerm {
     const { notifications } = this.#parts.store;
     const events = await notifications.logDirEvents(this.#logDirWatch.arm());
     const brokers = new Set(events.map((event) => event.value));
-    await this.#replicas.move([...this.context.replicasOn(brokers)], 'online');
+    const replicas = [...this.context.replicasOn(brokers)];
+    await this.#replicas.move(replicas, 'online');
+    // A broker also sends this event when its disk has resumed, after it could not delete a replica.
+    await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
     await notifications.removeLogDirEvents(nodesOf(events), this.context.epochZkVersion);
   }
 

@@ -1,6 +1,5 @@
 import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type {
   CommandHeader,
   CommandResult,
@@ -65,7 +64,13 @@ export class BrokerCommands implements CommandTarget {
       const result = await (logReport?.applying(command.controllerEpoch, apply) ?? apply());
       return earlyResponses?.wereSent === true ? this.confirmRoles(command, result) : result;
     };
-    return this.enqueue(command, run, () => resultsOf(missing(), ErrorCode.KAFKA_STORAGE_ERROR));
+    const early = () =>
+      missing().map(({ topic, partition }) => ({
+        topic,
+        partition,
+        errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+      }));
+    return this.enqueue(command, run, early);
   }
 
   /** A role that a replica already has is normally reported as stale, but only NONE brings an offline replica back. */
@@ -85,7 +90,14 @@ export class BrokerCommands implements CommandTarget {
       this.logCommand('StopReplica', command, command.partitions);
       return this.deps.replicas.applyStopReplica(command);
     };
-    return this.enqueue(command, run, () => resultsOf(command.partitions, ErrorCode.NONE));
+    // A deletion counts only once its rename is durable. The controller repeats one that has failed.
+    const early = () =>
+      command.partitions.map(({ topic, partition, deletePartition }) => ({
+        topic,
+        partition,
+        errorCode: deletePartition ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NONE,
+      }));
+    return this.enqueue(command, run, early);
   }
 
   updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult> {
@@ -144,10 +156,6 @@ export class BrokerCommands implements CommandTarget {
     this.tail = result.catch(() => undefined);
     return this.deps.earlyResponses?.to(result, early) ?? result;
   }
-}
-
-function resultsOf(partitions: readonly TopicPartition[], errorCode: ErrorCode): CommandResult['partitions'] {
-  return partitions.map(({ topic, partition }) => ({ topic, partition, errorCode }));
 }
 
 function refused(errorCode: ErrorCode): CommandResult {

@@ -6,7 +6,7 @@ import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../support/kafka/compaction.ts';
-import { ElectLeaders, Fetch, Produce } from '../../support/kafka/pairs.ts';
+import { CreateTopics, ElectLeaders, Fetch, Produce } from '../../support/kafka/pairs.ts';
 
 const LAG_MS = 3000;
 const SETTINGS = {
@@ -150,11 +150,21 @@ it('a leader hands over although a topic was deleted during its stall', () =>
     const resume = stall(2);
     await produce();
     const deleted = admin.deleteTopics(['returns']);
+    const isQueued = async () => {
+      const topics = [
+        { name: 'returns', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] },
+      ];
+      const request = { topics, timeoutMs: 1000, validateOnly: true };
+      const response = await cluster.ask(await cluster.controllerId(1), CreateTopics, 5, request);
+      return response.topics[0]?.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
+    };
     await produceFor(2 * LAG_MS);
     assert.equal((await state()).leader, 1);
     await deleted;
+    assert.ok(await isQueued(), 'the deletion is not complete while a log has not been renamed durably');
     resume();
     await recovered();
+    await cluster.until('the deletion is complete', async () => !(await isQueued()));
     await cluster.until('the log is removed', async () =>
       cluster
         .host(2)

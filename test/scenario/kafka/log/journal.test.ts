@@ -229,6 +229,7 @@ describe('the journal', () => {
       log.truncateTo(1);
       log.roll();
       await Promise.all([bed.write(log, ['c']), filling]);
+      await bed.sim.advance(1);
       bed.losePower();
       await bed.start();
       assert.deepEqual(await bed.values(), ['a', 'c']);
