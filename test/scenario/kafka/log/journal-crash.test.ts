@@ -53,7 +53,9 @@ class Partition {
   check(log: UnifiedLog | undefined, crashMs: number): void {
     const found = log === undefined ? [] : dataOf(log);
     const appended = new Set(this.records);
-    const revived = found.filter((each) => !appended.has(each) && !((this.truncated.get(each) ?? -1) >= crashMs));
+    const revived = found.filter(
+      (each) => !appended.has(each) && !((this.truncated.get(each) ?? -1) >= crashMs),
+    );
     assert.deepEqual(revived.map(brief), [], `${this.id.topic} has removed records again`);
     const isCompacted = (record: string) =>
       log?.config.compact === true &&
