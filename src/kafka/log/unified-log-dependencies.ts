@@ -2,8 +2,8 @@ import type { Log } from '../../env/log.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { LogConfig } from './common/log-config.ts';
 import type { LeaderEpochCache } from './local/leader-epoch-cache.ts';
+import type { LoadedLog } from './local/loaded-log.ts';
 import type { LogContext } from './local/log-context.ts';
-import type { LoadedLog } from './local/log-loader.ts';
 import type { TopicIdOfLog } from './local/partition-metadata.ts';
 import type { ProducerStateManager } from './producer/producer-state-manager.ts';
 

@@ -16,10 +16,10 @@ import { completeSwap, markSwap } from '../segment/segment-swap.ts';
 import type { Segments } from '../segment/segments.ts';
 import { splitSegment } from '../segment/split-segment.ts';
 import { DeletedFiles, makeLogDirectory } from './deleted-files.ts';
+import type { DroppedFiles } from './loaded-log.ts';
 import type { LogContext } from './log-context.ts';
 import { LogDurability } from './log-durability.ts';
 import { LogFlusher, type Sync } from './log-flusher.ts';
-import type { DroppedFiles } from './log-loader.ts';
 import { LogWrites } from './log-writes.ts';
 import type { RollMarkers } from './roll-markers.ts';
 
