@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Timer } from '../../../env/timers.ts';
 import type { LogConfig } from '../common/log-config.ts';
 import { LogError, storageError } from '../common/log-error.ts';
 import type { LogOffsetMetadata } from '../common/log-types.ts';
@@ -9,6 +10,8 @@ import type { LogFlusher } from './log-flusher.ts';
 import type { LogWrites } from './log-writes.ts';
 
 const NO_RECORDS = Buffer.alloc(0);
+/** An entry after each flush would double the syncs of large appends. */
+const NOTE_DELAY_MS = 500;
 
 /** What {@link LogDurability} needs of its log. */
 export interface DurableLog {
@@ -41,7 +44,7 @@ export class LogDurability implements JournaledLog {
   private journaledFrom: number;
   /** The next append must wait for a flush, or a replay could take the truncated records for another program's. */
   private wasTruncated = false;
-  private hasBypassed = false;
+  private noteTimer: Timer | undefined;
   private isFlushing = false;
   private isStopped = false;
   private readonly waiters: (() => void)[] = [];
@@ -86,7 +89,7 @@ export class LogDurability implements JournaledLog {
     } else {
       this.journaledFrom = logEnd.messageOffset;
       this.wasTruncated = false;
-      this.hasBypassed = true;
+      this.noteFlushLater();
     }
     this.flushIfDue();
   }
@@ -158,14 +161,19 @@ export class LogDurability implements JournaledLog {
   }
 
   private async flushWhileNeeded(): Promise<void> {
-    while (this.needsFlush) {
-      await this.context.descriptorRetry.run(() => this.syncSegments());
-      // An empty entry tells recovery that damage in these records is no torn write.
-      if (this.hasBypassed && !this.isStopped && this.canJournal(NO_RECORDS))
-        this.addEntry(NO_RECORDS, this.log.logEnd, () => undefined);
-      this.hasBypassed = this.needsFlush;
-    }
+    while (this.needsFlush) await this.context.descriptorRetry.run(() => this.syncSegments());
     this.isFlushing = false;
+  }
+
+  /** An empty entry tells recovery that damage in the flushed records is no torn write. */
+  private noteFlushLater(): void {
+    if (this.noteTimer !== undefined || this.log.config.flushMessages !== 1) return;
+    const note = (): void => {
+      this.noteTimer = undefined;
+      if (this.canJournal(NO_RECORDS)) this.addEntry(NO_RECORDS, this.log.logEnd, () => undefined);
+      if (this.needsFlush) this.noteFlushLater();
+    };
+    this.noteTimer = this.context.env.timers.after(NOTE_DELAY_MS, note, { inBackground: true });
   }
 
   /** Called when the journal or a flush has made progress. */
@@ -183,6 +191,7 @@ export class LogDurability implements JournaledLog {
   /** Called when the log is closed or removed. */
   stop(): void {
     this.isStopped = true;
+    this.noteTimer?.cancel();
     this.wake();
   }
 

@@ -279,7 +279,7 @@ describe('a replay', () => {
 
   test('tells recovery that damage in a large append is no torn write', async (bed, log) => {
     await bed.write(log, [LARGE, LARGE]);
-    await bed.sim.advance(100);
+    await bed.sim.advance(600);
     bed.host.kill();
     bed.flipBit(SEGMENT, 1000);
     await bed.start();
@@ -291,7 +291,7 @@ describe('a replay', () => {
     await bed.write(log, ['a', 'b']);
     log.roll();
     await bed.write(log, ['c', 'd']);
-    await bed.sim.advance(100);
+    await bed.sim.advance(600);
     bed.host.kill();
     bed.flipBit(SEGMENT, bed.file(SEGMENT).size - 2);
     await bed.start();
