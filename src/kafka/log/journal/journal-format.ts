@@ -5,7 +5,7 @@ import { crc32c } from '../../../base/checksums.ts';
 /** Each commit starts a block, so that a torn write cannot damage an earlier commit. */
 export const BLOCK_BYTES = 4096;
 export const MAX_COMMITS_IN_FLIGHT = 4;
-export const COMMIT_HEADER_BYTES = 32;
+export const COMMIT_HEADER_BYTES = 40;
 const ENTRY_HEADER_BYTES = 55;
 const CHECKSUM_BYTES = 4;
 
@@ -33,6 +33,8 @@ export interface CommitHeader {
   readonly firstNeeded: number;
   /** All commits up to this one were durable when this one was made. */
   readonly lastDurable: number;
+  /** The last earlier commit with a truncation, or 0. */
+  readonly lastTruncation: number;
 }
 
 export interface StoredCommit extends CommitHeader {
@@ -72,6 +74,7 @@ export function encodeCommit(
   writer.int64(header.sequence);
   writer.int64(header.firstNeeded);
   writer.int64(header.lastDurable);
+  writer.int64(header.lastTruncation);
   for (const entry of entries) {
     writer.uint16(Buffer.byteLength(entry.name));
     writer.utf8(entry.name);
@@ -105,8 +108,13 @@ export function* commitsIn(content: Buffer, fileId: number): Generator<StoredCom
     if (!isPlausible(header)) continue;
     if (crc32c(content.subarray(at + CHECKSUM_BYTES, at + length), fileId) !== checksum) continue;
     const fields = new ByteReader(header);
-    const [sequence, firstNeeded, lastDurable] = [fields.int64(), fields.int64(), fields.int64()];
-    yield { sequence, firstNeeded, lastDurable, body: reader.bytes(length - COMMIT_HEADER_BYTES) };
+    yield {
+      sequence: fields.int64(),
+      firstNeeded: fields.int64(),
+      lastDurable: fields.int64(),
+      lastTruncation: fields.int64(),
+      body: reader.bytes(length - COMMIT_HEADER_BYTES),
+    };
     at += roundUpToBlock(length) - BLOCK_BYTES;
   }
 }

@@ -81,6 +81,7 @@ export class Journal {
   private readonly truncations: Queued[] = [];
   private lastSequence = 0;
   private lastDurable = 0;
+  private lastTruncation = 0;
   private firstNeeded = 1;
   /** Resolves when all commits so far have completed. */
   private commits: Promise<void> = Promise.resolve();
@@ -198,6 +199,7 @@ export class Journal {
   private commit(file: JournalFile): void {
     const { env, failures, progress, flushMs } = this.deps;
     const taken = this.truncations.splice(0);
+    const hasTruncation = taken.length > 0;
     let length = taken.reduce((sum, { bytes }) => sum + bytes, COMMIT_HEADER_BYTES);
     while (this.fits(file, length)) {
       const queued = this.queue.shift() as Queued;
@@ -206,8 +208,9 @@ export class Journal {
       this.queuedBytes -= queued.bytes;
       if (queued.log !== undefined) this.logs.add(queued.log);
     }
-    const { firstNeeded, lastDurable, onCheckpointStored } = this;
-    const header = { sequence: ++this.lastSequence, firstNeeded, lastDurable };
+    const { firstNeeded, lastDurable, lastTruncation, onCheckpointStored } = this;
+    const header = { sequence: ++this.lastSequence, firstNeeded, lastDurable, lastTruncation };
+    if (hasTruncation) this.lastTruncation = header.sequence;
     this.onCheckpointStored = undefined;
     const beganMs = env.clock.monotonicMs();
     const entries = taken.map(({ entry }) => entry);

@@ -119,7 +119,7 @@ export class LogAppender {
   /** A full disk refuses the append that would roll a compacted log, and the cleaner skips the active segment. */
   mustRollForCleaner(nowMs: number): boolean {
     const { config, segments, logEndOffset } = this.deps.local;
-    if (!config.compact || !this.deps.space.isFull || segments.active.sizeBytes === 0) return false;
+    if (!config.compact || !this.deps.space.isNearlyFull || segments.active.sizeBytes === 0) return false;
     return segments.active.shouldRoll(config, 0, nowMs, logEndOffset);
   }
 

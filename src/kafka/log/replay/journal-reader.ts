@@ -2,14 +2,14 @@ import { getOrPut } from '../../../base/collections.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { commitsIn, entriesOf, type JournalEntry, type StoredCommit } from '../journal/journal-format.ts';
 
-/**
- * Returns the entries that no later one has voided, by the name of their log. Commits that were in flight may be missing at
- * the end. If one is missing that had been durable, the journal is damaged, and the result is undefined.
- */
-export function readJournal(
-  disk: Disk,
-  files: ReadonlyMap<string, number>,
-): Map<string, JournalEntry[]> | undefined {
+export interface JournalContent {
+  /** The entries that no later one has voided, by the name of their log. */
+  readonly logs: Map<string, JournalEntry[]>;
+  /** A commit is missing that had been durable. Those that were in flight may be missing without damage. */
+  isDamaged: boolean;
+}
+
+export function readJournal(disk: Disk, files: ReadonlyMap<string, number>): JournalContent {
   const commits = new Map<number, StoredCommit>();
   let newest: StoredCommit | undefined;
   for (const [path, id] of files) {
@@ -18,16 +18,21 @@ export function readJournal(
       if (commit.sequence > (newest?.sequence ?? 0)) newest = commit;
     }
   }
-  const logs = new Map<string, JournalEntry[]>();
-  if (newest === undefined) return logs;
+  const content: JournalContent = { logs: new Map(), isDamaged: false };
+  if (newest === undefined) return content;
   for (let sequence = newest.firstNeeded; ; sequence++) {
     const commit = commits.get(sequence);
-    if (commit === undefined) return sequence > newest.lastDurable ? logs : undefined;
-    for (const entry of entriesOf(commit))
-      append(
-        getOrPut(logs, entry.name, () => []),
-        entry,
-      );
+    if (commit !== undefined) {
+      for (const entry of entriesOf(commit))
+        append(
+          getOrPut(content.logs, entry.name, () => []),
+          entry,
+        );
+    } else if (sequence <= newest.lastDurable) {
+      content.isDamaged = true;
+      // The missing commit may have voided any earlier entry.
+      if (sequence <= newest.lastTruncation) content.logs.clear();
+    } else return content;
   }
 }
 

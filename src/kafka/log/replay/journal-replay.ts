@@ -35,19 +35,25 @@ export async function replayJournal(
     );
     return replayed;
   }
-  const logs = readJournal(disk, files);
-  if (logs === undefined) {
+  const { logs, isDamaged } = readJournal(disk, files);
+  if (isDamaged) {
     log.error(
-      `The journal of ${logDir} is damaged, and is not replayed. If the host has lost power, the newest records of its ` +
-        'logs may be lost here. Replicas fetch them again from their leaders',
+      `The journal of ${logDir} is damaged. If the host has lost power, some of the newest records may be lost here. ` +
+        'A replica fetches them again from its leader. An only replica reuses their offsets, so reset the groups of its topic',
     );
-    return replayed;
   }
   log.info(`Replaying the journal of ${logDir} into ${logs.size} logs`);
   await mapConcurrently([...logs], CONCURRENT_SYNCS, async ([name, entries]) => {
     replayed.set(name, await replayLog(disk, `${logDir}/${name}`, entries));
     onLogDone();
   });
+  const restored = [...replayed].flatMap(([name, { hasRestored }]) => (hasRestored ? name : []));
+  if (restored.length > 0) {
+    log.warn(
+      `Restored missing or damaged records of ${restored.length} logs in ${logDir} from its journal. This is normal after a crash during writes, or a power failure`,
+      { first: restored[0] },
+    );
+  }
   const changed = [...replayed].flatMap(([name, { hasOtherRecords }]) => (hasOtherRecords ? name : []));
   if (changed.length > 0) {
     log.warn(
@@ -64,7 +70,7 @@ async function replayLog(
   directory: string,
   entries: readonly JournalEntry[],
 ): Promise<ReplayedLog> {
-  const result = { syncedOffset: 0, recoveryStart: 0, hasOtherRecords: false };
+  const result = { syncedOffset: 0, recoveryStart: 0, hasRestored: false, hasOtherRecords: false };
   if (disk.stat(directory)?.kind !== 'directory') return result;
   const storedId = topicIdIn(disk, directory);
   const ofTopic = entries.filter(({ topicId }) => topicId === '' || topicId === (storedId ?? topicId));

@@ -15,6 +15,7 @@ export interface ReplayedLog {
   syncedOffset: number;
   /** Recovery may start with the segment of this offset. */
   recoveryStart: number;
+  hasRestored: boolean;
   hasOtherRecords: boolean;
 }
 
@@ -70,6 +71,7 @@ export class SegmentReplay {
       const followsOwn = position + start === this.end || start > 0;
       if (!followsOwn && !(yield* this.canFollow(batch, position))) return start;
       if (yield* this.hasIntactBatch(position + start)) return start;
+      this.log.hasRestored = true;
     }
     return records.length;
   }

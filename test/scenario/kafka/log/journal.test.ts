@@ -325,6 +325,25 @@ describe('a replay', () => {
     assert.match(bed.problems[0] ?? '', /journal of \/data is damaged/);
   });
 
+  for (const [truncates, left] of [
+    [false, ['a', 'b']],
+    [true, []],
+  ] as const) {
+    test(`uses the commits before a damaged one unless that may be a truncation: ${truncates}`, async (bed, log) => {
+      const other = await bed.log(1);
+      await bed.write(log, ['a', 'b']);
+      if (truncates) log.truncateTo(0);
+      else await bed.write(other, ['x']);
+      await bed.sim.advance(100);
+      await bed.write(await bed.log(2), ['y']);
+      bed.losePower();
+      bed.flipBit(bed.journalPaths[0] ?? '', 4096 + 50);
+      await bed.start();
+      assert.deepEqual([await bed.values(), (await bed.log(2)).logEndOffset], [left, 1]);
+      assert.match(bed.problems.join(), /journal of \/data is damaged/);
+    });
+  }
+
   test('ends silently at a torn commit', async (bed, log) => {
     for (const value of ['a', 'b', 'c']) await bed.write(log, [value]);
     bed.losePower();
