@@ -5,7 +5,7 @@ import type { OffsetRange } from './replica-scan.ts';
 const MANUAL = 'See "Damaged records" in docs/operations/recovery.md';
 /** Recovery reads the segment that has the checkpointed recovery point, and truncates at damage after that point. */
 const CRASH =
-  'a crash can delete the records after damage among the newest ones, or after EIO leave this replica offline';
+  'a crash can delete the records after damage among the newest ones if flush.messages is above 1, or after EIO leave this replica offline';
 const NEW_SEGMENT = `set the topic's segment.ms to 1000, and restore it once a write has started a new segment. By default it takes two more minutes until that is checkpointed, and until then ${CRASH}`;
 /** What is lost if a partition starts empty. `_schemas` must not, because its schema ids would be assigned again. */
 const INTERNAL_LOSSES: ReadonlyMap<string, string | undefined> = new Map([

@@ -78,7 +78,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [{ file: TRANSACTION_TEST, name: /completes decided transactions/, error: /\+ +'ABORT'/ }],
     simulation: {
       system: 'kafka-coordinators',
-      seed: 1,
+      seed: 11,
       steps: 3000,
       invariant: 'every entry is moved once and in order',
     },
@@ -170,7 +170,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [{ file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /delivered too often/ }],
     simulation: {
       system: 'kafka-coordinators',
-      seed: 8,
+      seed: 10,
       steps: 3000,
       invariant: 'deliveries are counted up to the limit',
     },

@@ -12,6 +12,7 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
     name: 'replaysJournal',
     edits: [{ file: 'src/kafka/log/replay/journal-replay.ts', from: 'files.size === 0', to: 'true' }],
     tests: [crashes(/has lost durable records/)],
+    simulation: { system: 'kafka-power-single', seed: 2, steps: 4000, invariant: 'a record never changes' },
   },
   // A replay leaves out the entries that a truncation or a removal has voided.
   {
@@ -20,6 +21,12 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
       { file: 'src/kafka/log/replay/journal-reader.ts', from: 'last !== undefined; last', to: 'false; last' },
     ],
     tests: [crashes(/has removed records again|has lost durable records/)],
+    simulation: {
+      system: 'kafka-power-cluster',
+      seed: 51,
+      steps: 10_000,
+      invariant: 'log matching below the high watermark',
+    },
   },
   // Recovery writes again what no successful sync has covered.
   {
@@ -36,6 +43,6 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
         to: 'if (position + length > this.foundBytes) this.file.write(',
       },
     ],
-    tests: [crashes(/has lost durable records/)],
+    simulation: { system: 'kafka-power-single', seed: 5, steps: 4000, invariant: 'producer state is kept' },
   },
 ];
