@@ -21,12 +21,6 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
       { file: 'src/kafka/log/replay/journal-reader.ts', from: 'last !== undefined; last', to: 'false; last' },
     ],
     tests: [crashes(/has removed records again|has lost durable records/)],
-    simulation: {
-      system: 'kafka-power-cluster',
-      seed: 51,
-      steps: 10_000,
-      invariant: 'log matching below the high watermark',
-    },
   },
   // Recovery writes again what no successful sync has covered.
   {

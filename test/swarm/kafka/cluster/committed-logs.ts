@@ -149,8 +149,10 @@ export class CommittedLogs {
       const text = `the high watermark of ${partition} is ${to} on broker ${broker}, the committed log ends at ${end}`;
       return { rule, text };
     }
+    const from = Math.max(move.from, prunedBelow);
+    // A log start inside a batch also puts the high watermark there, and nothing is below it.
     const due = log.batches.filter(
-      ({ baseOffset, lastOffset }) => lastOffset >= Math.max(move.from, prunedBelow) && baseOffset < to,
+      ({ baseOffset, lastOffset }) => from < to && lastOffset >= from && baseOffset < to,
     );
     const at = firstDifference(due, batches, isCompacted);
     if (at === undefined) return undefined;
