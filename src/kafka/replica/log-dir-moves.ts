@@ -280,6 +280,8 @@ export class LogDirMoves {
     }
     if (future.logEndOffset !== log.logEndOffset || this.isLessDurable(future, log)) return;
     this.end(topicPartitionKey(partition.topicPartition));
+    // The high watermark may have risen during the flush.
+    future.updateHighWatermark(log.highWatermark);
     partition.moveTo(this.options.logManager.replaceWithFuture(partition.topicPartition));
   }
 

@@ -436,6 +436,18 @@ describe('a move to another log directory', () => {
     assert.deepEqual([first !== undefined, prepare()], [true, undefined]);
   });
 
+  it('keeps a high watermark that rises while the copy is renamed', async (test) => {
+    const { logs, log, finish } = await moving();
+    log.appendAsLeader(testBatch(), 3);
+    const nameFuture = logs.nameFuture.bind(logs);
+    test.mock.method(logs, 'nameFuture', async (future: UnifiedLog) => {
+      assert.ok(future.highWatermark < log.logEndOffset);
+      log.updateHighWatermark(log.logEndOffset);
+      await nameFuture(future);
+    });
+    assert.equal((await finish()).highWatermark, 5);
+  });
+
   it('copies and flushes a record that is flushed while the copy is renamed', async (test) => {
     const { logs, log, finish } = await moving();
     log.cleanable.cleanedOffset = 2;
