@@ -24,7 +24,7 @@ const LOSSES = [
 describe('power failures of any set of hosts', () => {
   for (const [system, withApacheDefaults, seeds] of [
     [singleBrokerLosingPower(), singleBrokerLosingPower(APACHE_DURABILITY), [1, 2, 5, 6]],
-    [clusterLosingPower(), clusterLosingPower({ settings: APACHE_DURABILITY }), [1, 7, 8]],
+    [clusterLosingPower(), clusterLosingPower({ settings: APACHE_DURABILITY }), [5, 10, 11]],
   ] as const) {
     it(`lose acknowledged data in ${system.name} with Apache's defaults, and none with ours`, async () => {
       for (const seed of seeds) {

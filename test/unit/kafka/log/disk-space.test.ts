@@ -164,12 +164,14 @@ describe('a log on a full disk', () => {
   itEach(
     async ({
       state = 'full',
+      freeBytes = 90,
       compact = true,
       epochs = [0],
       ageMs = 2000,
       logStart = 0,
     }: {
       state?: SpaceState;
+      freeBytes?: number;
       compact?: boolean;
       epochs?: number[];
       ageMs?: number;
@@ -180,7 +182,7 @@ describe('a log on a full disk', () => {
       log.updateHighWatermark(log.logEndOffset);
       log.maybeIncrementLogStartOffset(logStart, 'test');
       env.time.advance(ageMs);
-      log.space.state = state;
+      Object.assign(log.space, { state, freeBytes, reserveBytes: 100 });
       const { active } = log.cleanable.segments;
       log.applyRetention();
       return log.cleanable.segments.active !== active;
@@ -189,7 +191,8 @@ describe('a log on a full disk', () => {
       ['rolls for the cleaner after segment.ms', {}, true],
       ['does not roll earlier', { ageMs: 500 }, false],
       ['does not roll unless it is compacted', { compact: false }, false],
-      ['does not roll once producers can write again', { state: 'low' }, false],
+      ['also rolls just above the reserve', { state: 'low', freeBytes: 140 }, true],
+      ['does not roll once the disk is no longer nearly full', { state: 'low', freeBytes: 150 }, false],
       ['does not roll an empty segment', { epochs: [] }, false],
       ['rolls when all its records are trimmed', { compact: false, logStart: 1 }, true],
     ],
