@@ -76,7 +76,7 @@ export class SegmentReplay {
     return records.length;
   }
 
-  /** Whether the file's batches end at a position, and the last of them is not newer. Damage before it hides the answer. */
+  /** Whether the file's batches end at a position, and the last of them is not newer. Also true if damage before it ends the scan. */
   private *canFollow(own: RecordBatch, position: number): FileComputation<boolean> {
     let [end, epoch] = [0, -1];
     const scan = scanHeaders(this.reader, { from: 0, to: this.foundBytes }, (batch, at) => {

@@ -344,6 +344,21 @@ describe('a replay', () => {
     });
   }
 
+  test('leaves an unreadable journal in place, and starts once the operator has deleted it', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.host.kill();
+    const [path = ''] = bed.journalPaths;
+    bed.file(path).unreadable.push({ from: 0, to: 4096 });
+    await bed.start();
+    assert.deepEqual([bed.manager.failures.isOffline('/data'), bed.journalPaths], [true, [path]]);
+    assert.match(bed.problems.join(), /write-ahead-\w+\.journal/);
+    await bed.sim.advance(1);
+    bed.host.kill();
+    bed.host.disk.change({ kind: 'remove', path });
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+  });
+
   test('ends silently at a torn commit', async (bed, log) => {
     for (const value of ['a', 'b', 'c']) await bed.write(log, [value]);
     bed.losePower();
