@@ -359,6 +359,52 @@ describe('a replay', () => {
     assert.deepEqual(await bed.values(), ['a']);
   });
 
+  test('restores the part of an append before a truncation', async (bed, log) => {
+    const batches = ['a', 'b'].map((value) => keyedBatch({ records: [['k', value]] }));
+    log.appendAsLeader(Buffer.concat(batches), 0);
+    await bed.write(log, []);
+    log.truncateTo(1);
+    await bed.sim.advance(100);
+    bed.host.crash();
+    bed.file(SEGMENT).truncate(0);
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+  });
+
+  test('writes nothing after a large append that was lost', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.host.disk.faults.extraSyncMs = (bytes) => (bytes > LARGE.length ? 1000 : 0);
+    void bed.write(log, [LARGE, 'b']);
+    await bed.sim.advance(100);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+    assert.ok(!bed.sim.logLines.some(({ text }) => /Truncated|Damaged/.test(text)));
+  });
+
+  test('restores records behind an older damaged header', async (bed, log) => {
+    await bed.write(log, ['a', 'b']);
+    await bed.sim.advance(125_000);
+    await bed.write(log, ['c']);
+    bed.losePower();
+    bed.flipBit(SEGMENT, 8);
+    await bed.start();
+    assert.equal((await bed.log()).logEndOffset, 3);
+  });
+
+  test('restores a log whose topic id is damaged, for the start after its repair', async (bed, log) => {
+    const path = '/data/orders-0/partition.metadata';
+    await bed.write(log, ['a']);
+    bed.losePower();
+    bed.flipBit(path, 0);
+    await bed.start();
+    assert.ok(bed.manager.isUnreadable(log.topicPartition));
+    bed.host.kill();
+    bed.flipBit(path, 0);
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a']);
+  });
+
   test('ends silently at a torn commit', async (bed, log) => {
     for (const value of ['a', 'b', 'c']) await bed.write(log, [value]);
     bed.losePower();
