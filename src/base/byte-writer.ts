@@ -36,8 +36,9 @@ export class ByteWriter {
   private start = 0;
   private offset = 0;
 
-  constructor(initialBytes = 256) {
-    this.buffer = Buffer.allocUnsafe(initialBytes);
+  /** Starts with a new buffer of this size, or with the caller's. */
+  constructor(initial: number | Buffer = 256) {
+    this.buffer = typeof initial === 'number' ? Buffer.allocUnsafe(initial) : initial;
   }
 
   /** Bytes written so far. */

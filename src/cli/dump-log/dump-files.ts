@@ -15,6 +15,7 @@ import type { DumpLogOptions } from '../options/kafka-dump-log.ts';
 import { batchLine, optionalLong, recordTexts } from './batch-text.ts';
 import { type ContentsOf, contentsReader } from './contents.ts';
 import { Findings } from './findings.ts';
+import { JournalCheck } from './journal-check.ts';
 import { SegmentCheck } from './segment-check.ts';
 import { SegmentFile } from './segment-file.ts';
 
@@ -26,7 +27,14 @@ const ANY_SIZE = Number.MAX_SAFE_INTEGER;
 export async function dumpFiles(options: DumpLogOptions): Promise<number> {
   const { disk } = createNodeEnv({ logLevel: 'silent' });
   const dump = new LogDump(disk, options);
-  for (const file of options.required('files').split(',')) await dump.dump(file);
+  const journals = new JournalCheck(disk);
+  for (const file of options.required('files').split(',')) {
+    const warning = journals.warningFor(file);
+    // It follows the dump, so that it stays on the screen, and also explains a dump that fails.
+    await dump.dump(file).finally(() => {
+      if (warning !== undefined) console.error(`WARNING: ${warning}`);
+    });
+  }
   dump.findings.print();
   return dump.findings.hasDamage ? 1 : 0;
 }

@@ -11,14 +11,15 @@ export interface LastStart {
   readonly lockIdentity: string | undefined;
 }
 
+/** Release 13 ignores the journal. The empty line hides the identity from it, so that it takes a kill for a power failure. */
 export function writeLastStart(disk: Disk, logDir: string, start: LastStart): Promise<void> {
-  const content = Buffer.from(`${start.brokerEpoch}\n${start.lockIdentity ?? ''}\n`);
+  const content = Buffer.from(`${start.brokerEpoch}\n\n${start.lockIdentity ?? ''}\n`);
   return replaceFileAside(disk, `${logDir}/${BROKER_EPOCH_FILE}`, content, () => true);
 }
 
 export function readLastStart(disk: Disk, logDir: string): LastStart {
   const path = `${logDir}/${BROKER_EPOCH_FILE}`;
   const text = disk.stat(path) === undefined ? '' : disk.readFile(path).toString();
-  const [, epoch = -1, lockIdentity] = /^(\d{1,16})\n(.+)?/.exec(text) ?? [];
+  const [, epoch = -1, lockIdentity] = /^(\d{1,16})\n+(.+)?/.exec(text) ?? [];
   return { brokerEpoch: Number(epoch), lockIdentity };
 }

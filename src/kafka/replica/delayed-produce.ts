@@ -44,7 +44,7 @@ export interface AppendParams {
   readonly timeoutMs: number;
   /** Another request follows in this turn, and can share the file writes of this one. */
   readonly isPipelined?: boolean;
-  /** Called when all records are in the page cache, if the result still has to wait for a flush or for replicas. */
+  /** Called when all records are in the page cache or deferred by the journal, if the result still has to wait for a flush or for replicas. */
   readonly onStored?: (() => void) | undefined;
 }
 

@@ -1,12 +1,13 @@
 /**
- * After a crash of today's broker, a broker that does not know the write-ahead journal uses the log directory. Today's
- * broker then finds its old journal beside the other one's records.
+ * After a crash of today's broker, a broker that does not know the write-ahead journal gets the log directory. Apache's refuses
+ * it until today's has stopped cleanly. Release 13 uses it, and today's then finds its old journal beside the other one's records.
  */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createAdmin, createProducer } from '../../../src/clients/index.ts';
+import { JOURNAL_DIRECTORY } from '../../../src/kafka/log/common/directory-names.ts';
 import { buildRelease } from '../../../tools/peers/earlier-release.ts';
 import type { Daemon } from '../../../tools/peers/process.ts';
 import {
@@ -22,8 +23,7 @@ import { registrationGone } from '../broker-registration.ts';
 import { readPartitions, type StoredRecord } from './read-partitions.ts';
 import type { Volume } from './volume.ts';
 
-const OTHERS = ['release 13', 'Apache'] as const;
-type Program = (typeof OTHERS)[number] | 'today';
+type Program = 'today' | 'release 13' | 'Apache';
 
 type Topic = 'kept' | 'recreated';
 type Contents = Record<Topic, StoredRecord[][]>;
@@ -35,7 +35,7 @@ const BEFORE_CLEAN_STOP: Counts = { kept: [0, 0, 0, 0, 10, 10, 10, 10], recreate
 const BEFORE_CRASH: Counts = { kept: [20, 20, 20, 20, 20, 20, 20, 20], recreated: [20, 20] };
 /** None, fewer than the journal has, as many, and more. */
 const BY_OTHER: Counts = { kept: [0, 5, 20, 30, 0, 5, 20, 30], recreated: [0, 5] };
-const AFTER_RETURN: Counts = { kept: [1, 1, 1, 1, 1, 1, 1, 1], recreated: [1, 1] };
+const ONE_EACH: Counts = { kept: [1, 1, 1, 1, 1, 1, 1, 1], recreated: [1, 1] };
 
 const CHECKPOINT_MS = 200;
 const CONFIG = {
@@ -132,33 +132,47 @@ class LogDirectory {
 
 const countOf = ({ kept }: Contents): number => kept.flat().length;
 
-/** Returns the number of records that the other broker lacked, and how many of them were restored later. */
-async function handOver(
-  directory: LogDirectory,
-  volume: Volume | undefined,
-  other: Program,
-  signal: NodeJS.Signals,
-): Promise<{ lacked: number; restored: number }> {
+/** Writes with today's broker, and ends it without warning. Returns the acknowledged records. */
+async function crash(directory: LogDirectory, volume: Volume | undefined): Promise<Contents> {
   await directory.start('today');
   await directory.create('kept');
   await directory.create('recreated');
   const synced = await directory.write({ kept: [], recreated: [] }, BEFORE_CLEAN_STOP);
   await directory.stop('SIGTERM');
   await directory.start('today');
-  const acknowledged = await directory.write(synced, BEFORE_CRASH);
+  const earlier = await directory.write(synced, BEFORE_CRASH);
   // The checkpoint files must not make the other broker trust records that only the journal has.
   await delay(3 * CHECKPOINT_MS);
+  const acknowledged = await directory.write(earlier, ONE_EACH);
   await directory.stop('SIGKILL');
   await volume?.cutPower();
   await volume?.remount();
-  assert.ok(
-    readdirSync(directory.path).some((name) => name.endsWith('.journal')),
-    'the crash leaves a journal',
-  );
+  assert.ok(readdirSync(directory.path).includes(JOURNAL_DIRECTORY), 'the crash leaves a journal');
+  return acknowledged;
+}
 
-  await directory.start(other);
+async function handOverToApache(directory: LogDirectory, volume: Volume | undefined): Promise<string> {
+  const acknowledged = await crash(directory, volume);
+  await assert.rejects(directory.start('Apache'), new RegExp(`'${JOURNAL_DIRECTORY}' is not in the form`));
+  await directory.start('today');
+  await directory.stop('SIGTERM');
+  await directory.start('Apache');
+  assert.deepEqual(await directory.read(), acknowledged);
+  const served = await directory.write(acknowledged, BY_OTHER);
+  await directory.stop('SIGKILL');
+  await directory.start('today');
+  assert.deepEqual(await directory.read(), served);
+  return 'refused until a clean stop, nothing lost';
+}
+
+async function handOverToRelease13(
+  directory: LogDirectory,
+  volume: Volume | undefined,
+  signal: NodeJS.Signals,
+): Promise<string> {
+  const acknowledged = await crash(directory, volume);
+  await directory.start('release 13');
   const inherited = await directory.read();
-  if (volume === undefined) assert.deepEqual(inherited, acknowledged);
   for (const [partition, records] of inherited.kept.entries()) {
     const length = Math.max(records.length, BEFORE_CLEAN_STOP.kept[partition] ?? 0);
     assert.deepEqual(records, acknowledged.kept[partition]?.slice(0, length));
@@ -176,13 +190,18 @@ async function handOver(
     return BY_OTHER.kept[partition] === 0 ? acknowledged.kept[partition]?.slice(0, length) : records;
   });
   assert.deepEqual(returned, { ...served, kept });
-  const continued = await directory.write(returned, AFTER_RETURN);
+  const continued = await directory.write(returned, ONE_EACH);
   assert.deepEqual(await directory.read(), continued);
-  return {
-    lacked: countOf(acknowledged) - countOf(inherited),
-    restored: countOf(returned) - countOf(served),
-  };
+  const lacked = countOf(acknowledged) - countOf(inherited);
+  assert.ok(volume === undefined || lacked > 0, 'no record was only in the journal');
+  return `${countOf(returned) - countOf(served)} of ${lacked} lost records restored`;
 }
+
+const HANDOVERS: Record<string, typeof handOverToApache> = {
+  'release 13, stopped by SIGTERM': (directory, volume) => handOverToRelease13(directory, volume, 'SIGTERM'),
+  'release 13, stopped by SIGKILL': (directory, volume) => handOverToRelease13(directory, volume, 'SIGKILL'),
+  Apache: handOverToApache,
+};
 
 export async function checkHandovers(
   toolbox: Toolbox,
@@ -199,20 +218,15 @@ export async function checkHandovers(
   });
   const results: string[] = [];
   try {
-    for (const other of OTHERS) {
-      for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-        const [port = 0] = await freePorts(1);
-        const directory = new LogDirectory({ toolbox, workspace, zookeeperPort, volume }, port);
-        const name = `${other}, stopped by ${signal}`;
-        const { lacked, restored } = await handOver(directory, volume, other, signal)
-          .catch((cause: unknown) => {
-            throw new Error(name, { cause });
-          })
-          .finally(() => directory.stop('SIGKILL'));
-        assert.ok(volume === undefined || lacked > 0, `${name}: no record was only in the journal`);
-        const outcome = lacked === 0 ? 'nothing lost' : `${restored} of ${lacked} lost records restored`;
-        results.push(`${name}: ${outcome}`);
-      }
+    for (const [name, handOver] of Object.entries(HANDOVERS)) {
+      const [port = 0] = await freePorts(1);
+      const directory = new LogDirectory({ toolbox, workspace, zookeeperPort, volume }, port);
+      const outcome = await handOver(directory, volume)
+        .catch((cause: unknown) => {
+          throw new Error(name, { cause });
+        })
+        .finally(() => directory.stop('SIGKILL'));
+      results.push(`${name}: ${outcome}`);
     }
   } finally {
     await zookeeper.stop('SIGKILL');

@@ -300,6 +300,10 @@ const kafkaDisk: Scenario = {
       ] as const) {
         await leave(last, signal);
         await registrationGone(zookeeperPort);
+        if (last === 'ours' && signal === 'SIGKILL') {
+          await assert.rejects(start('apache'), /start-and-stop-streamkeeper/);
+          await (await start('ours')).stop('SIGTERM');
+        }
         broker = await start(next);
         await topicServed(admin);
         assert.deepEqual(await view(), expected, `${next} opens the directory after ${signal}`);

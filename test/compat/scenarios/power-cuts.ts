@@ -22,7 +22,7 @@ async function runWithVolume({ toolbox }: Context, args: readonly string[]): Pro
 }
 
 const SHOWS_HANDOVER =
-  "release 13 or Apache's broker writes to the log directory, and today's broker changes and repeats none of its records";
+  "Apache's broker refuses the log directory until a clean stop; release 13 writes to it, and today's broker changes and repeats none of its records";
 
 export const powerCutScenarios: readonly Scenario[] = [
   {

@@ -8,6 +8,7 @@ import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { keyedBatch } from '../../support/kafka/compaction.ts';
 import { leaveFree } from '../../support/kafka/leave-free.ts';
+import { SEGMENT_DELAY_MS } from '../../support/kafka/lose-log.ts';
 import { Produce } from '../../support/kafka/pairs.ts';
 
 const RESERVE_BYTES = 100_000;
@@ -299,6 +300,7 @@ it('a nearly full disk gets the space of the journal back within seconds, and wr
     const { disk } = cluster.host(1);
     const hasJournal = () => [...disk.tree.files()].some(([path]) => path.endsWith('.journal'));
     await fill();
+    await cluster.sim.advance(SEGMENT_DELAY_MS);
     assert.ok(hasJournal());
     disk.faults.capacityBytes = disk.usedBytes() + RESERVE_BYTES - 1000;
     await cluster.sim.advance(8000);

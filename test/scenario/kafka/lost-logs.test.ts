@@ -9,7 +9,14 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { replaceFile } from '../../../src/storage/replace-file.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { LOG_LOSSES, type LogLoss, loseJournal, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
+import {
+  LOG_LOSSES,
+  type LogLoss,
+  loseJournal,
+  loseLog,
+  removeTree,
+  SEGMENT_DELAY_MS,
+} from '../../support/kafka/lose-log.ts';
 import { sweep } from '../../support/seeds.ts';
 import { batchesOnDisk } from '../../swarm/kafka/cluster/convergence.ts';
 
@@ -179,6 +186,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
     new ClusterSimulation(9).run(3, async (cluster) => {
       await cluster.createTopic('ledger', [[1, 2, 3]], { 'min.insync.replicas': '2' });
       await send(cluster, 10);
+      await cluster.sim.advance(SEGMENT_DELAY_MS);
       for (const id of [1, 2, 3]) cluster.kill(id);
       const segment = cluster.host(1).disk.tree.file('/kafka/ledger-0/00000000000000000000.log');
       segment?.write(Buffer.from('E'), segment.size / 2 - 'entry'.length);

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { SEGMENT_DELAY_MS } from '../../support/kafka/lose-log.ts';
 import { Fetch, FindCoordinator, OffsetCommit, OffsetFetch, Produce } from '../../support/kafka/pairs.ts';
 import { sweep } from '../../support/seeds.ts';
 
@@ -66,6 +67,11 @@ describe('replicas on three brokers', () => {
     await cluster.createTopic('t', [[1, 2, 3]], { 'min.insync.replicas': '2' });
     for (let number = 0; number < 20; number++)
       assert.equal(await produce(cluster, 1, `r${number}`), ErrorCode.NONE);
+    for (const host of [1, 2, 3].map((id) => cluster.host(id))) {
+      const journals = [...host.disk.tree.files()].filter(([path]) => path.endsWith('.journal'));
+      assert.ok(journals.some(([path]) => host.env.disk.readFile(path).includes('r19')));
+    }
+    await cluster.sim.advance(SEGMENT_DELAY_MS);
     const leader = segment(cluster, 1);
     assert.deepEqual(segment(cluster, 2), leader);
     assert.deepEqual(segment(cluster, 3), leader);

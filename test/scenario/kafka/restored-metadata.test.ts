@@ -5,7 +5,7 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { overwriteDurably, SECTOR_BYTES } from '../../support/damage-block.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
-import { removeTree } from '../../support/kafka/lose-log.ts';
+import { removeTree, SEGMENT_DELAY_MS } from '../../support/kafka/lose-log.ts';
 import { followTruncationRemedy } from '../../support/zookeeper/truncation-remedy.ts';
 import { batchesOnDisk } from '../../swarm/kafka/cluster/convergence.ts';
 
@@ -75,6 +75,7 @@ class Cluster extends ClusterSimulation {
   async assertContinuesFrom(count: number) {
     await this.inSync();
     await this.send(2);
+    await this.sim.advance(SEGMENT_DELAY_MS);
     for (const id of this.brokers.keys()) assert.equal(this.batches(id).length, count + 2, `broker ${id}`);
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { SimHost } from '../../../src/env/sim/sim-host.ts';
+import { JOURNAL_DIRECTORY } from '../../../src/kafka/log/common/directory-names.ts';
 import { readMetaProperties } from '../../../src/kafka/log/meta-properties.ts';
 import { writeJournal } from '../../../src/migration/plan/journal.ts';
 import { readProperties } from '../../../src/migration/plan/node-files.ts';
@@ -151,6 +152,7 @@ describe('to-kraft', () => {
     ['a future log', file(`${LOG}.abc-future/${SEGMENT}`), /move between log directories/],
     ['a foreign directory', file('/k1/backup/file'), /not partitions: [/\\]k1[/\\]backup/],
     ['an earlier metadata log', file(`/k1/__cluster_metadata-0/${SEGMENT}`), /earlier metadata log/],
+    ['a journal', file(`/k1/${JOURNAL_DIRECTORY}/00000001.journal`), /only in a journal.*stop it cleanly/],
     ['an interrupted rename', file('/k1/.pending-rename'), /only Streamkeeper can recover/],
   ];
   for (const [name, prepare, reason] of cases) {

@@ -11,6 +11,9 @@ export const LOG_LOSSES = [
 
 export type LogLoss = (typeof LOG_LOSSES)[number];
 
+/** After this pause, the segments have all records of the journal. */
+export const SEGMENT_DELAY_MS = 20;
+
 /** As on a disk that has not made its syncs, so that no replay restores what a test removes from a segment. */
 export function loseJournal(disk: SimDisk): void {
   for (const [path] of [...disk.tree.files()])

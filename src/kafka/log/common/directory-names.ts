@@ -17,6 +17,8 @@ export interface ParsedDirectoryName {
 export const METADATA_LOG = '__cluster_metadata-0';
 /** The data directory of the inner ZooKeeper, in one log directory of a node with a KRaft configuration. */
 export const INNER_ZOOKEEPER = 'inner-zookeeper';
+/** The directory of the write-ahead journal. Apache's broker refuses to start with it, and prints this name. */
+export const JOURNAL_DIRECTORY = 'journal.do-not-delete.start-and-stop-streamkeeper';
 
 const MAX_NAME_LENGTH = 255;
 const UNIQUE_LENGTH = 32;

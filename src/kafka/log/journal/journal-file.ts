@@ -3,6 +3,8 @@ import type { Env } from '../../../env/env.ts';
 import { openAsync, removeAsync, writeThrough } from '../../../env/off-thread.ts';
 import type { DiskSpace } from '../common/disk-space.ts';
 import { isDiskError } from '../common/log-error.ts';
+import type { BufferPool } from './buffer-pool.ts';
+import { journalDirectoryOf } from './journal-files.ts';
 import {
   BLOCK_BYTES,
   type CommitHeader,
@@ -39,7 +41,11 @@ export class JournalFile {
 
   static async create({ disk, random }: Env, space: DiskSpace, maxBytes: number): Promise<JournalFile> {
     const id = random.bytes(4).readUInt32BE();
-    const file = await openAsync(disk, `${space.logDir}/${journalFileName(id)}`, 'create');
+    const file = await openAsync(
+      disk,
+      `${journalDirectoryOf(space.logDir)}/${journalFileName(id)}`,
+      'create',
+    );
     return new JournalFile(id, file, space, maxBytes);
   }
 
@@ -54,7 +60,12 @@ export class JournalFile {
   }
 
   /** Writes a commit of `length` bytes, and resolves when it is durable. */
-  async commit(header: CommitHeader, entries: readonly JournalEntry[], length: number): Promise<void> {
+  async commit(
+    header: CommitHeader,
+    entries: readonly JournalEntry[],
+    length: number,
+    memory: BufferPool,
+  ): Promise<void> {
     const { position, size } = this;
     this.position += roundUpToBlock(length);
     const grows = this.position > size;
@@ -64,7 +75,11 @@ export class JournalFile {
       this.isGrowing = true;
     }
     const end = grows ? this.size : this.position;
-    await writeThrough(this.file, encodeCommit(this.id, header, entries, end - position), position);
+    const buffer = memory.take(end - position);
+    const bytes = buffer.subarray(0, end - position);
+    encodeCommit(this.id, header, entries, bytes);
+    await writeThrough(this.file, bytes, position);
+    memory.giveBack(buffer);
     if (!grows) return;
     this.isGrowing = false;
     this.space.wrote(end - size);

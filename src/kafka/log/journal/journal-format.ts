@@ -44,12 +44,12 @@ export interface StoredCommit extends CommitHeader {
 
 /** The id is random and seeds the file's checksums, so that no record can pass for a commit. */
 export function journalFileName(id: number): string {
-  return `write-ahead-${id.toString(16).padStart(8, '0')}.journal`;
+  return `${id.toString(16).padStart(8, '0')}.journal`;
 }
 
 /** Undefined for the name of any other file. */
 export function journalFileId(name: string): number | undefined {
-  const digits = /^write-ahead-([0-9a-f]{8})\.journal$/.exec(name)?.[1];
+  const digits = /^([0-9a-f]{8})\.journal$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number.parseInt(digits, 16);
 }
 
@@ -61,14 +61,14 @@ export function roundUpToBlock(bytes: number): number {
   return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 }
 
-/** Returns the commit, followed by zeros up to `totalBytes`. */
+/** Fills `bytes` with the commit, followed by zeros. */
 export function encodeCommit(
   fileId: number,
   header: CommitHeader,
   entries: readonly JournalEntry[],
-  totalBytes: number,
-): Buffer {
-  const writer = new ByteWriter(totalBytes);
+  bytes: Buffer,
+): void {
+  const writer = new ByteWriter(bytes);
   // The checksum and the length.
   writer.int64(0);
   writer.int64(header.sequence);
@@ -90,11 +90,9 @@ export function encodeCommit(
     writer.copy(entry.records);
   }
   const { length } = writer;
-  writer.zeros(totalBytes - length);
-  const bytes = writer.toBuffer();
+  bytes.fill(0, length);
   bytes.writeUInt32BE(length, CHECKSUM_BYTES);
   bytes.writeUInt32BE(crc32c(bytes.subarray(CHECKSUM_BYTES, length), fileId), 0);
-  return bytes;
 }
 
 /** The intact commits of a file, including those that remain from its earlier uses. */

@@ -9,7 +9,10 @@ import type { DiskSpace } from '../common/disk-space.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import { LogError } from '../common/log-error.ts';
 import type { SyncProgress } from '../common/sync-progress.ts';
+import { BufferPool } from './buffer-pool.ts';
+import { type DeferredSegment, DeferredWrites } from './deferred-writes.ts';
 import { JournalFile } from './journal-file.ts';
+import { createJournalDirectory, syncJournalDirectory } from './journal-files.ts';
 import {
   COMMIT_HEADER_BYTES,
   entryBytes,
@@ -70,6 +73,8 @@ interface Queued {
 export class Journal {
   private readonly deps: JournalDependencies;
   private readonly logDir: string;
+  private readonly memory = new BufferPool();
+  private readonly deferred: DeferredWrites;
   private readonly files = new Set<JournalFile>();
   private current: JournalFile | undefined;
   private spare: JournalFile | undefined;
@@ -101,6 +106,7 @@ export class Journal {
   constructor(deps: JournalDependencies) {
     this.deps = deps;
     this.logDir = deps.space.logDir;
+    this.deferred = new DeferredWrites(deps.env, this.memory);
   }
 
   /** If not, the append's segment must be synced instead. */
@@ -108,7 +114,14 @@ export class Journal {
     const { env, limits, space } = this.deps;
     if (env.disk.isInMemory === true || !space.hasRoomForJournal || this.isStopped || this.blockedSteps > 0)
       return false;
-    return bytes < Math.min(LARGE_APPEND_BYTES, limits.fileBytes / 2) && this.queuedBytes < MAX_QUEUED_BYTES;
+    const hasRoom = this.queuedBytes < MAX_QUEUED_BYTES && this.deferred.hasRoom;
+    return hasRoom && bytes < Math.min(LARGE_APPEND_BYTES, limits.fileBytes / 2);
+  }
+
+  /** Returns the bytes to append to the segment, which must defer their write. The journal has accepted them. */
+  defer(segment: DeferredSegment, records: Buffer): Buffer {
+    this.deps.space.awaitWrites(this.deferred);
+    return this.deferred.add(segment, records);
   }
 
   /** `done` is called in the order of the entries, with false if the journal has stopped. A truncation can drop it. */
@@ -176,11 +189,14 @@ export class Journal {
     const { env, space, limits, names } = this.deps;
     await this.step('create its journal', async () => {
       if (this.current === undefined) {
+        if (await createJournalDirectory(env.disk, this.logDir)) this.nameChange = names.changed();
         this.current = await JournalFile.create(env, space, limits.fileBytes);
         this.files.add(this.current);
-        this.nameChange = names.changed();
       }
-      await names.sync();
+      await Promise.all([
+        this.current.position === 0 ? syncJournalDirectory(env.disk, this.logDir) : undefined,
+        names.isDurable(this.nameChange) ? undefined : names.sync(),
+      ]);
     });
     if (!this.isStopped)
       this.expiry ??= env.timers.after(limits.fileAgeMs, () => this.expire(), { inBackground: true });
@@ -215,7 +231,7 @@ export class Journal {
     const beganMs = env.clock.monotonicMs();
     const entries = taken.map(({ entry }) => entry);
     const written = progress
-      .during(() => file.commit(header, entries, length))
+      .during(() => file.commit(header, entries, length, this.memory))
       .catch((error: unknown) => this.fail(failures.translate(this.logDir, 'write its journal', error)));
     this.commits = Promise.all([written, this.commits]).then(() => {
       const isCommitted = !failures.isOffline(this.logDir);
@@ -268,7 +284,7 @@ export class Journal {
   private remove(file: JournalFile): Promise<void> {
     return this.step('remove its journal', async () => {
       await file.remove(this.deps.env);
-      await this.deps.names.sync();
+      await syncJournalDirectory(this.deps.env.disk, this.logDir);
       this.files.delete(file);
     });
   }
@@ -307,6 +323,7 @@ export class Journal {
   /** Commits nothing more, and closes the files. They stay on disk, because the logs may not be synced. */
   async stop(): Promise<void> {
     this.isStopped = true;
+    this.deferred.stop();
     this.expiry?.cancel();
     this.onCheckpointStored?.();
     await this.commits;

@@ -159,10 +159,12 @@ export class LocalLog {
   append(chunk: Buffer, batches: readonly AppendedBatch[], lastOffset: number): number {
     const { active } = this.segments;
     const before = this.end;
-    const position = active.append(chunk, batches);
+    const deferred = this.durability.defer(chunk);
+    const isJournaled = deferred !== undefined;
+    const position = active.append(deferred ?? chunk, batches, isJournaled);
     this.setEnd(lastOffset + 1);
-    this.writes.appended(before, active);
-    this.durability.appended(chunk, before);
+    if (!isJournaled) this.writes.appended(before, active);
+    this.durability.appended(chunk, before, isJournaled);
     return position;
   }
 

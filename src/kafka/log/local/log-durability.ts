@@ -42,6 +42,8 @@ export class LogDurability implements JournaledLog {
   private committed: LogOffsetMetadata;
   /** The appends from this offset on are all in the journal. */
   private journaledFrom: number;
+  /** The end of the last append whose write to the segment was deferred. */
+  private deferredTo = 0;
   /** The next append must wait for a flush, or a replay could take the truncated records for another program's. */
   private wasTruncated = false;
   private noteTimer: Timer | undefined;
@@ -58,10 +60,11 @@ export class LogDurability implements JournaledLog {
     this.journaledFrom = log.logEnd.messageOffset;
   }
 
-  /** Whether `flush.messages` requires more records to be durable than are. */
+  /** Whether more records must be durable than are: for `flush.messages`, or because they were deferred under its earlier value. */
   get isDue(): boolean {
     const { logEnd, config } = this.log;
-    return logEnd.messageOffset - this.end.messageOffset >= config.flushMessages;
+    const { messageOffset } = this.end;
+    return logEnd.messageOffset - messageOffset >= config.flushMessages || messageOffset < this.deferredTo;
   }
 
   get nameChange(): number {
@@ -77,10 +80,18 @@ export class LogDurability implements JournaledLog {
     }
   }
 
+  /** If the journal takes the next append, returns the bytes for its deferred write to the active segment. */
+  defer(records: Buffer): Buffer | undefined {
+    const { active } = this.log.segments;
+    const isJournaled = !this.wasTruncated && active.hasDurableName && this.canJournal(records);
+    return isJournaled ? this.journal.defer(active, records) : undefined;
+  }
+
   /** Called after an append. The log previously ended at `before`. */
-  appended(records: Buffer, before: LogOffsetMetadata): void {
-    const { logEnd, truncations, segments } = this.log;
-    if (!this.wasTruncated && segments.active.hasDurableName && this.canJournal(records)) {
+  appended(records: Buffer, before: LogOffsetMetadata, isJournaled: boolean): void {
+    const { logEnd, truncations } = this.log;
+    if (isJournaled) {
+      this.deferredTo = logEnd.messageOffset;
       this.addEntry(records, before, (isCommitted) => {
         if (!isCommitted || truncations !== this.log.truncations) return;
         this.committed = logEnd;
@@ -124,6 +135,7 @@ export class LogDurability implements JournaledLog {
     if (this.end.messageOffset >= logEnd.messageOffset) this.end = logEnd;
     this.committed = this.end;
     this.journaledFrom = logEnd.messageOffset;
+    this.deferredTo = Math.min(this.deferredTo, logEnd.messageOffset);
     this.wasTruncated = true;
     this.review();
     const position = isSegmentFlushed ? 0 : logEnd.positionInSegment;

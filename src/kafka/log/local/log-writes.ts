@@ -10,7 +10,7 @@ interface Append {
 /**
  * Tracks a log's appends, which are written off the main thread, in order. Anything that relies on a record
  * surviving a process crash, such as a produce response or the high watermark, may count only offsets below
- * {@link LogWrites.end}.
+ * {@link LogWrites.end}. It does not track deferred appends, which count once the journal has them.
  */
 export class LogWrites {
   private readonly logEnd: () => LogOffsetMetadata;
@@ -29,15 +29,15 @@ export class LogWrites {
     this.fail = fail;
   }
 
-  /** Everything below this is in the page cache. */
+  /** Everything below this is in the page cache, or deferred. */
   get end(): LogOffsetMetadata {
     const { reached } = this;
     return reached === undefined || this.head === this.appends.length ? this.logEnd() : reached;
   }
 
-  /** No write or truncation is pending. */
+  /** Nothing is pending but deferred appends. */
   get isSettled(): boolean {
-    return this.head === this.appends.length && this.active?.isSettled !== false;
+    return this.head === this.appends.length && this.active?.isBlocked !== true;
   }
 
   /** Resolves when all earlier appends and truncations have reached the files. Throws KAFKA_STORAGE_ERROR. */
@@ -69,6 +69,7 @@ export class LogWrites {
     this.active = segment;
     segment.writeBehind({
       written: () => {
+        if (this.head === this.appends.length) return;
         this.advance();
         this.onProgress?.();
       },
@@ -105,9 +106,10 @@ export class LogWrites {
   truncated(segment: LogSegment): void {
     const end = this.logEnd();
     if (segment !== this.active) this.follow(segment);
+    const hasUnwritten = this.end.messageOffset < end.messageOffset;
     // Keep an append that ends exactly at the new log end: it may still be in flight to the previous segment.
     this.keep((append) => append.end.messageOffset <= end.messageOffset);
-    if (segment.writtenBytes < end.positionInSegment) this.appends.push({ end, segment });
+    if (hasUnwritten && segment.writtenBytes < end.positionInSegment) this.appends.push({ end, segment });
   }
 
   /** Called when segments are removed from the log. */

@@ -24,21 +24,21 @@ export async function replayJournal(
   logDir: string,
   cleanShutdown: boolean,
   onLogDone: () => void,
-): Promise<Map<string, ReplayedLog>> {
+): Promise<{ replayed: Map<string, ReplayedLog>; isDamaged: boolean }> {
   const replayed = new Map<string, ReplayedLog>();
   const files = journalFilesIn(disk, logDir);
-  if (files.size === 0) return replayed;
+  if (files.size === 0) return { replayed, isDamaged: false };
   if (cleanShutdown) {
     log.warn(
       `The journal of ${logDir} is not replayed, because another broker has used the directory since and stopped cleanly. ` +
-        'If the host had lost power before that, the newest records of that time are lost here',
+        'The records that only the journal had are lost here',
     );
-    return replayed;
+    return { replayed, isDamaged: false };
   }
   const { logs, isDamaged } = readJournal(disk, files);
   if (isDamaged) {
     log.error(
-      `The journal of ${logDir} is damaged. If the host has lost power, some of the newest records may be lost here. ` +
+      `The journal of ${logDir} is damaged, so some of the newest records may be lost here. ` +
         'A replica fetches them again from its leader. An only replica reuses their offsets, so reset the groups of its topic',
     );
   }
@@ -50,7 +50,7 @@ export async function replayJournal(
   const restored = [...replayed].flatMap(([name, { hasRestored }]) => (hasRestored ? name : []));
   if (restored.length > 0) {
     log.warn(
-      `Restored missing or damaged records of ${restored.length} logs in ${logDir} from its journal. This is normal after a crash during writes, or a power failure`,
+      `Restored missing or damaged records of ${restored.length} logs in ${logDir} from its journal. This is normal after a crash or a power failure`,
       { first: restored[0] },
     );
   }
@@ -62,7 +62,7 @@ export async function replayJournal(
       { first: changed[0] },
     );
   }
-  return replayed;
+  return { replayed, isDamaged };
 }
 
 async function replayLog(
@@ -109,7 +109,7 @@ function topicIdIn(disk: Disk, directory: string): string | undefined {
  * The base offsets and largest sizes of the segments that may lack records, oldest first. A full segment without a roll marker
  * was flushed or has been loaded by Apache's broker, and may have been compacted since.
  */
-function unflushedSegments(disk: Disk, directory: string): [number, number][] {
+export function unflushedSegments(disk: Disk, directory: string): [number, number][] {
   const names = disk.list(directory);
   const markers = new RollMarkers(disk, directory);
   const bases = names

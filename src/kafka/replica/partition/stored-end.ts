@@ -2,8 +2,8 @@ import type { LogOffsetMetadata } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 
 /**
- * The offset up to which a replica's own records count for responses and the high watermark: they must be in
- * the page cache, and flushed if `flush.messages` requires it. Apache's append returns only after both.
+ * The offset up to which a replica's own records count for responses and the high watermark: they must be
+ * durable, or in the page cache if `flush.messages` allows that.
  */
 export function storedEnd(log: UnifiedLog): LogOffsetMetadata {
   const { durability, writes } = log;
