@@ -59,17 +59,22 @@ export function readmeTable(benchmarks: string, measured: string): string | unde
   if (!texts.every((text) => text.includes(measured))) return undefined;
   const [starts = [], rates = [], delays = []] = texts.map(rowsIn);
   const produce = 'one broker: 1 KB records';
+  const withDefaults = (name: string): Row => find(rates, 'both with defaults', name);
   const p99Ratio = (row: Row): number => numberOf(row['p99, × Apache']);
   const worst = delays.reduce((highest, row) => (p99Ratio(row) > p99Ratio(highest) ? row : highest));
   const rows = [
     startRow('Start to ready, after the first start', find(starts, 'measure', 'start to ready')),
     startRow('Idle memory', find(starts, 'measure', 'memory idle')),
     rateRow(
-      "Produce 1 KB records, both synced (Streamkeeper's default)",
-      find(rates, 'both synced', produce),
+      'Produce 1 KB records to one partition, with defaults (only Streamkeeper syncs)',
+      withDefaults(produce),
     ),
-    rateRow("Produce 1 KB records, both unsynced (Apache's default)", find(rates, 'both unsynced', produce)),
-    rateRow('Consume 1 KB records from files', find(rates, 'both synced', 'one broker: consume from files')),
+    rateRow(
+      'Produce JSON to 200 partitions, with defaults',
+      withDefaults('one broker: 200 partitions with default settings'),
+    ),
+    rateRow('Consume 1 KB records from files, with defaults', withDefaults('one broker: consume from files')),
+    rateRow('Produce 1 KB records to one partition, both synced', find(rates, 'both synced', produce)),
     latencyRow(
       'Longest delay of a record, while one of three brokers restarts',
       find(delays, 'during', 'a broker restarts (Java)'),

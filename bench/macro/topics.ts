@@ -11,7 +11,7 @@ interface Brokers {
   readonly topicConfig?: Readonly<Record<string, string>>;
 }
 
-async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T>): Promise<T> {
+export async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T>): Promise<T> {
   const brokers = target.bootstrap.split(',');
   const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING, requestTimeout: TIMEOUT_MS }).admin();
   await admin.connect();

@@ -6,7 +6,13 @@ import { newDirectory } from '../brokers.ts';
 import { median } from '../table.ts';
 import type { Job } from '../turns.ts';
 
-export const FSYNC_DELAY_MS = 2;
+export interface SlowDisk {
+  /** Added to each sync. */
+  readonly delayMs: number;
+  /** Whether it serves one sync at a time. */
+  readonly isSerial: boolean;
+}
+
 const TIMED_SYNCS = 500;
 
 /** A sentence for a caption, with the median time of an `fdatasync` after an append of 1 KB. */
@@ -31,13 +37,13 @@ const switchOf = ({ workspace }: Job): string => join(workspace.path, 'fsync-is-
 export async function slowFsyncEnv(job: Job): Promise<Record<string, string>> {
   const library = join(newDirectory(job), 'slow-fsync.so');
   const source = join(job.toolbox.root, 'bench/macro/durability/slow-fsync.c');
-  await run('cc', ['-shared', '-fPIC', `-DDELAY_US=${FSYNC_DELAY_MS * 1000}`, '-o', library, source]);
+  await run('cc', ['-shared', '-fPIC', '-pthread', '-o', library, source]);
   // Syncs through io_uring would bypass the library.
   return { LD_PRELOAD: library, SLOW_FSYNC_SWITCH: switchOf(job), UV_USE_IO_URING: '0' };
 }
 
-export async function withSlowFsync<T>(job: Job, action: () => Promise<T>): Promise<T> {
-  writeFileSync(switchOf(job), '');
+export async function withSlowFsync<T>(job: Job, disk: SlowDisk, action: () => Promise<T>): Promise<T> {
+  writeFileSync(switchOf(job), `${disk.delayMs * 1000} ${Number(disk.isSerial)}`);
   try {
     return await action();
   } finally {

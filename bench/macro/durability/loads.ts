@@ -1,6 +1,7 @@
 /** The loads of the table, each with a name that begins with a prefix. */
 import { oneAtATime, produceJson } from '../applications/produce-json.ts';
 import { produce, type Throughput } from '../java-loads.ts';
+import { commitEachRecord, produceWithLibrdkafka } from './librdkafka-loads.ts';
 
 /** A side that needs longer for a load's records gets fewer of them. */
 const TURN_MS = 250;
@@ -9,7 +10,7 @@ const TURN_MS = 250;
  * A side's turns grow with its best rate so far. They begin with `leastShare` of the load's records, which must
  * fill several batches for each partition.
  */
-export function sizedByTime(load: Throughput, leastShare: number): Throughput {
+export function sizedByTime(load: Throughput, leastShare: number, turnMs = TURN_MS): Throughput {
   return {
     ...load,
     async prepare(brokers, job) {
@@ -21,7 +22,7 @@ export function sizedByTime(load: Throughput, leastShare: number): Throughput {
         async turn() {
           const fromMs = performance.now();
           const values = await run.turn(share);
-          const fitting = (share * TURN_MS) / (performance.now() - fromMs);
+          const fitting = (share * turnMs) / (performance.now() - fromMs);
           share = Math.min(1, Math.max(share, fitting));
           return values;
         },
@@ -31,6 +32,9 @@ export function sizedByTime(load: Throughput, leastShare: number): Throughput {
 }
 
 const lingering = (codec: string): string[] => [`compression.type=${codec}`, 'linger.ms=5'];
+
+const manyPartitions = (prefix: string): Throughput =>
+  produceJson(`${prefix}: 200 partitions with default settings`, 200, 48_000);
 
 export function producerLoads(prefix: string): Throughput[] {
   const compacted = { 'cleanup.policy': 'compact' };
@@ -50,7 +54,7 @@ export function producerLoads(prefix: string): Throughput[] {
     ],
     [produce(`${prefix}: 500 KB records`, { records: 100, recordBytes: 500_000, partitions: 6 }), 0.2],
     [produceJson(`${prefix}: live consumers of 60 partitions`, 60, 30_000, [], {}, 'deliver'), 0.33],
-    [produceJson(`${prefix}: 200 partitions with default settings`, 200, 48_000), 0.5],
+    [manyPartitions(prefix), 0.5],
     [produceJson(`${prefix}: 200 partitions with 1 KB batches`, 200, 20_000, ['batch.size=1024']), 0.06],
   ];
   return loads.map(([load, leastShare]) => sizedByTime(load, leastShare));
@@ -62,4 +66,25 @@ export function awaitedSender(prefix: string): Throughput {
 
 export function transactions(prefix: string): Throughput {
   return sizedByTime(oneAtATime(`${prefix}: transactions of 20 records`, 'transact', 12, 100), 0.1);
+}
+
+export function librdkafkaProducer(prefix: string): Throughput {
+  return sizedByTime(produceWithLibrdkafka(`${prefix}: librdkafka to 100 partitions`, 300_000), 0.1);
+}
+
+export function asynchronousCommits(prefix: string, leastShare: number): Throughput {
+  return sizedByTime(
+    commitEachRecord(`${prefix}: librdkafka commits after each record`, 5000),
+    leastShare,
+    1000,
+  );
+}
+
+/**
+ * For a disk on which a sync for each batch takes seconds in even the smallest turn. A producer that sends as fast
+ * as it can would hide that cost in large batches, so librdkafka's keeps a steady rate.
+ */
+export function serialDiskProducers(prefix: string): Throughput[] {
+  const steady = produceWithLibrdkafka(`${prefix}: librdkafka offers 0.2 MB/s to 100 partitions`, 1000, 1000);
+  return [sizedByTime(manyPartitions(prefix), 0.33, 1000), sizedByTime(steady, 0.15, 2000)];
 }
