@@ -5,6 +5,7 @@ import { commitEachRecord, produceWithLibrdkafka } from './librdkafka-loads.ts';
 
 /** A side that needs longer for a load's records gets fewer of them. */
 const TURN_MS = 250;
+const LONG_TURN_MS = 1000;
 
 /**
  * A side's turns grow with its best rate so far. They begin with `leastShare` of the load's records, which must
@@ -68,15 +69,20 @@ export function transactions(prefix: string): Throughput {
   return sizedByTime(oneAtATime(`${prefix}: transactions of 20 records`, 'transact', 12, 100), 0.1);
 }
 
+/** Its batches are small at first, so it needs longer turns. */
 export function librdkafkaProducer(prefix: string): Throughput {
-  return sizedByTime(produceWithLibrdkafka(`${prefix}: librdkafka to 100 partitions`, 300_000), 0.1);
+  return sizedByTime(
+    produceWithLibrdkafka(`${prefix}: librdkafka to 100 partitions`, 200_000),
+    0.15,
+    LONG_TURN_MS,
+  );
 }
 
 export function asynchronousCommits(prefix: string, leastShare: number): Throughput {
   return sizedByTime(
     commitEachRecord(`${prefix}: librdkafka commits after each record`, 5000),
     leastShare,
-    1000,
+    LONG_TURN_MS,
   );
 }
 
@@ -86,5 +92,8 @@ export function asynchronousCommits(prefix: string, leastShare: number): Through
  */
 export function serialDiskProducers(prefix: string): Throughput[] {
   const steady = produceWithLibrdkafka(`${prefix}: librdkafka offers 0.2 MB/s to 100 partitions`, 1000, 1000);
-  return [sizedByTime(manyPartitions(prefix), 0.33, 1000), sizedByTime(steady, 0.15, 2000)];
+  return [
+    sizedByTime(manyPartitions(prefix), 0.33, LONG_TURN_MS),
+    sizedByTime(steady, 0.15, 2 * LONG_TURN_MS),
+  ];
 }
