@@ -14,6 +14,11 @@ export interface BacklogPorts {
   readonly wake: () => void;
 }
 
+export interface BacklogLimits {
+  readonly records: number;
+  readonly bytes: number;
+}
+
 /**
  * A partition's records from its oldest unfinished one, and the order in which they may start. The committed
  * offset is that record's offset, so gaps from compaction or transactions do not block it.
@@ -79,14 +84,13 @@ export class Backlog<K, V> {
    * Whether the backlog is full. The byte limit counts whole fetched chunks, which stay in memory while any
    * of their records does.
    */
-  isFull(maxBytes: number): boolean {
+  isFull({ records, bytes }: BacklogLimits): boolean {
     const { first, partition } = this;
     if (this.isEnding) return true;
     if (first === undefined) return false;
-    const { readAhead } = this.ports.settings;
     // A held partition resumes only at half of the limit, so that it then reads many records at once.
-    const isLong = partition.isHeld ? this.count > readAhead / 2 : this.count >= readAhead;
-    return isLong || partition.handedBytes - first.bytesBefore >= maxBytes;
+    const isLong = partition.isHeld ? this.count > records / 2 : this.count >= records;
+    return isLong || partition.handedBytes - first.bytesBefore >= bytes;
   }
 
   add(record: ReceivedRecord<K, V>): void {

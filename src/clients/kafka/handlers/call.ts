@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { inspect } from 'node:util';
 import { checkedSignal } from '../../../base/abort.ts';
 import { isError } from '../../../base/realm.ts';
@@ -68,7 +69,14 @@ export class Call implements HandlerContext {
       this.#state = 'running';
       currentCall.hold();
     }
-    return currentCall.run(this, handler, input, this);
+    // Since Node 24, `currentCall.run` copies the context twice. A resource restores the previous one without a copy.
+    return new AsyncResource('StreamkeeperHandler').runInAsyncScope(
+      enter<I, T>,
+      undefined,
+      this,
+      handler,
+      input,
+    );
   }
 
   abort(why: string): void {
@@ -81,6 +89,11 @@ export class Call implements HandlerContext {
     if (this.#state === 'running') currentCall.release();
     this.#state = 'over';
   }
+}
+
+function enter<I, T>(call: Call, handler: (input: I, call: Call) => T, input: I): T {
+  currentCall.enterWith(call);
+  return handler(input, call);
 }
 
 /** A short description of any value that a handler has thrown. */

@@ -5,12 +5,12 @@ import { Driver } from '../consumer/polling/driver.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { received } from '../consumer/state/consumer-record.ts';
 import { Attempts, type Handle } from './attempts.ts';
-import { Backlog } from './backlog.ts';
+import { Backlog, type BacklogLimits } from './backlog.ts';
 import { BacklogQueue } from './backlog-queue.ts';
 import { Call, type Caller, currentCall, LOST } from './call.ts';
 import { type ConsumerInternals, ownedUntilMs, type Run, type Unfinished } from './consumer-internals.ts';
 import type { Job } from './job.ts';
-import type { RunSettings } from './settings.ts';
+import { type RunSettings, usefulReadAhead } from './settings.ts';
 
 /** Yield to the event loop after this long, or handlers that never await would block heartbeats. */
 const TURN_MS = 10;
@@ -43,8 +43,8 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   private stopped: Promise<void> | undefined;
   private failure: Failure | undefined;
   private finishing = 0;
-  /** The byte limit of each backlog. It depends on the number of assigned partitions. */
-  private maxBytes = 0;
+  /** The limits of each backlog. They depend on the number of assigned partitions. */
+  private limits: BacklogLimits = { records: 0, bytes: 0 };
   private isAbandoned = false;
   private turnEndMs: number | undefined;
 
@@ -131,7 +131,10 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   /** Reacts to any change of records, assignment, positions, pauses or time. */
   private update(): void {
     const { settings, subscription } = this.feed.context;
-    this.maxBytes = Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
+    this.limits = {
+      records: usefulReadAhead(this.settings, subscription.size),
+      bytes: Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size),
+    };
     for (const backlog of this.backlogs.values()) {
       if (!backlog.partition.gone) {
         if (backlog.next !== undefined) this.line.add(backlog);
@@ -171,7 +174,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
           this.line.add(backlog);
         }
         backlog.add(record);
-        if (backlog.isFull(this.maxBytes)) backlog.partition.isHeld = true;
+        if (backlog.isFull(this.limits)) backlog.partition.isHeld = true;
       }
     } catch (error) {
       this.failure ??= { error };
@@ -183,7 +186,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   /** Resumes a held partition once its backlog has capacity again, and returns true in that case. */
   private regulate(backlog: Backlog<K, V>): boolean {
     const { partition } = backlog;
-    if (!partition.isHeld || backlog.isFull(this.maxBytes)) return false;
+    if (!partition.isHeld || backlog.isFull(this.limits)) return false;
     this.release(partition);
     this.driver.drive();
     return true;

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { tracingChannel } from 'node:diagnostics_channel';
 import { describe, it } from 'node:test';
 import { jsonSerde } from '../../../../src/clients/kafka/common/serde.ts';
@@ -47,6 +48,45 @@ describe('consumer.run', () => {
     await consumer.stop();
     await run;
     assert.equal(await world.committed(), 93);
+  });
+
+  for (const [options, decoded] of [
+    [{}, 100],
+    [{ readAhead: 20 }, 20],
+    [{ order: 'key' }, 250],
+  ] as const) {
+    story(
+      `decodes ${decoded} of 250 records during the first call with ${JSON.stringify(options)}`,
+      async (world) => {
+        const values = numbered('a', 250);
+        await world.send(values);
+        const consumer = world.member();
+        const done: (string | null)[] = [];
+        void consumer.run(async ({ value }) => {
+          if (done.length === 0) await world.sleep(5000);
+          done.push(value);
+        }, options);
+        await world.sim.advance(2000);
+        assert.equal(await consumer.position({ topic: 'in', partition: 0 }), decoded);
+        await world.until(() => done.length === values.length);
+        assert.deepEqual(done, values);
+      },
+    );
+  }
+
+  story("keeps a store that a handler enters out of the next record's call", async (world) => {
+    await world.send(['a', 'b']);
+    const storage = new AsyncLocalStorage<string | null>();
+    const seen: unknown[] = [];
+    void world.member().run(async ({ value }) => {
+      seen.push(storage.getStore());
+      storage.enterWith(value);
+      await world.sleep(1);
+      seen.push(storage.getStore());
+    });
+    await world.until(() => seen.length === 4);
+    storage.disable();
+    assert.deepEqual(seen, [undefined, 'a', undefined, 'b']);
   });
 
   story('commits across aborted transactions and their markers', async (world) => {
