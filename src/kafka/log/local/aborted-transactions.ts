@@ -1,13 +1,13 @@
-import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { batchAt, batchesIn, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { type FileComputation, readAt } from '../common/file-io.ts';
-import { scanHeaders } from '../segment/batch-scan.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import { unlessDamaged } from '../segment/segment-damage.ts';
 import type { Segments } from '../segment/segments.ts';
 import { type AbortedTransactionEntry, UNKNOWN_OUTCOME } from '../segment/transaction-index.ts';
 
 /** Small transactions are close together, and reading their batches one by one would take far longer than the fetch. */
-const READ_AHEAD_BYTES = 32 * 1024;
+const READ_AHEAD_BYTES = 256 * 1024;
 const MAX_KEPT_HEADERS = 10_000;
 
 type Header = Pick<RecordBatch, 'producerId' | 'isControl'>;
@@ -74,7 +74,7 @@ export function* verifyAborted(
   }
 }
 
-/** Also adds the headers that follow the batch to `headers`, by their base offsets. */
+/** Also adds the transactional batches that follow it to `headers`, by their base offsets. */
 function* intactBatchWith(
   segment: LogSegment | undefined,
   offset: number,
@@ -82,15 +82,23 @@ function* intactBatchWith(
 ): FileComputation<RecordBatch | undefined> {
   const place = segment && (yield* segment.locate(offset));
   if (segment === undefined || place === undefined) return undefined;
-  const batch = batchAt(yield* readAt(segment.records, place.position, place.bytes), 0);
+  const length = Math.min(place.bytes + READ_AHEAD_BYTES, segment.sizeBytes - place.position);
+  const bytes = yield* readAt(segment.records, place.position, Math.max(place.bytes, length));
+  const batch = batchAt(bytes, 0);
   if (batch?.isValid() !== true || batch.baseOffset > offset) return undefined;
   if (headers.size > MAX_KEPT_HEADERS) headers.clear();
-  const rest = { from: place.position + place.bytes, to: segment.sizeBytes };
-  yield* unlessDamaged(
-    scanHeaders(segment.records, rest, ({ baseOffset, sizeInBytes, producerId, isControl }, position) => {
-      headers.set(baseOffset, { producerId, isControl });
-      return position + sizeInBytes < place.position + READ_AHEAD_BYTES;
-    }),
-  );
+  keepHeaders(bytes, headers);
   return batch;
+}
+
+function keepHeaders(bytes: Buffer, headers: Map<number, Header>): void {
+  try {
+    for (const batch of batchesIn(bytes)) {
+      if (!batch.isTransactional) continue;
+      headers.set(batch.baseOffset, { producerId: batch.producerId, isControl: batch.isControl });
+    }
+  } catch (error) {
+    // A batch without a kept header is looked up, which reports the damage if it is in the way.
+    if (!(error instanceof MalformedError)) throw error;
+  }
 }
