@@ -124,7 +124,11 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.info = options.info;
     this.connection = options.connection;
     this.splitter = new FrameSplitter(options.maxRequestBytes);
-    this.hold = new ResponseReservation(options.answers, options.connection.sendFile !== undefined);
+    this.hold = new ResponseReservation(
+      options.answers,
+      options.connection.sendFile !== undefined,
+      options.env.clock,
+    );
     this.lastActiveMs = options.env.clock.monotonicMs();
     options.counts?.connected(this);
   }
@@ -382,6 +386,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.hold.clear();
     this.blocked = false;
     this.work();
+    this.hold.ahead.start();
   }
 
   private failResponse(error: unknown): void {

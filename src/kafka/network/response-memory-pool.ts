@@ -1,6 +1,7 @@
-import type { BufferLender } from '../log/common/file-io.ts';
+import type { Clock } from '../../env/clock.ts';
 import type { FileSlice } from '../log/common/file-slices.ts';
 import type { ReadRoom } from '../log/common/read-memory-budget.ts';
+import { type SpareBuffers, VerifyAhead } from '../log/segment/verify-ahead.ts';
 
 const KIB = 1024;
 /** Chunks kept for reuse. Allocating for each response would keep the garbage collector busy. */
@@ -11,7 +12,7 @@ const MIN_LENT_BYTES = 4 * KIB;
 const CACHED_FACTOR = 4;
 
 /** Memory for the unsent responses of all connections. */
-export class ResponseMemoryPool implements BufferLender {
+export class ResponseMemoryPool implements SpareBuffers {
   /** Maximum bytes that one response may hold in memory: about what a socket accepts at once. */
   readonly responseBytes: number;
   /** Size of the chunks in which a larger response is read. */
@@ -41,6 +42,10 @@ export class ResponseMemoryPool implements BufferLender {
 
   get freeBytes(): number {
     return this.limitBytes - this.takenBytes;
+  }
+
+  get hasSpare(): boolean {
+    return this.takenBytes < this.limitBytes / 2;
   }
 
   take(bytes: number): boolean {
@@ -85,8 +90,10 @@ export class ResponseReservation implements ReadRoom {
   private isClosed = false;
   /** Whether the connection can send directly from files. True until it first declines. */
   sendsFiles: boolean;
+  readonly ahead: VerifyAhead;
 
-  constructor(budget: ResponseMemoryPool, sendsFiles: boolean) {
+  constructor(budget: ResponseMemoryPool, sendsFiles: boolean, clock: Clock) {
+    this.ahead = new VerifyAhead(clock, budget);
     this.sendsFiles = sendsFiles;
     this.budget = budget;
   }
@@ -158,6 +165,7 @@ export class ResponseReservation implements ReadRoom {
   /** Called when the client disconnects. Reads that complete later reserve nothing. */
   close(): void {
     this.clear();
+    this.ahead.stop();
     this.isClosed = true;
   }
 }

@@ -1,5 +1,6 @@
 import type { BufferLender } from './file-io.ts';
 import type { FileSlice } from './file-slices.ts';
+import type { RangeVerifier } from './verified-range.ts';
 
 /**
  * Memory and file slices that a fetch may hold until its response is sent. The creator releases them. It also lends the
@@ -14,6 +15,8 @@ export interface ReadRoom extends BufferLender {
   takeCached?(bytes: number): boolean;
   /** Whether this many committed bytes should be sent straight from the file (zero-copy). */
   prefersFile?(bytes: number, otherwise: 'read' | 'in memory'): boolean;
+  /** Verifies the bytes that are sent straight from the file. */
+  readonly ahead?: RangeVerifier;
   keep(slice: FileSlice): void;
   /** Releases everything read so far, because it will be read again. */
   clear(): void;

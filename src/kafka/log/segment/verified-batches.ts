@@ -2,31 +2,12 @@ import { crc32, crc32c } from '../../../base/checksums.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { BATCH_OVERHEAD, BatchField, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
-import { type BufferLender, type FileComputation, peekAt, type ReadableFile } from '../common/file-io.ts';
+import { type BufferLender, type FileComputation, peekAt } from '../common/file-io.ts';
+import type { BatchEnd, VerifiedRange } from '../common/verified-range.ts';
 import { headerAt } from './batch-scan.ts';
 import { incompleteBatch, unlessDamaged } from './segment-damage.ts';
 
 const NOTHING = Buffer.alloc(0);
-
-/** A position between two batches, and the offset after the first of them. */
-export interface BatchEnd {
-  readonly position: number;
-  readonly offset: number;
-}
-
-export interface VerifiedRange {
-  readonly records: ReadableFile;
-  readonly sizeBytes: number;
-  /** The position of the first batch. */
-  readonly from: number;
-  /** The offset after the batch before it, if that is known. */
-  readonly afterPrevious: number | undefined;
-  /** The base offset of the next segment, or the log end offset. */
-  readonly afterSegment: () => number;
-  /** Batches that end after this position, or reach `limitOffset`, are left out. */
-  readonly to: number;
-  readonly limitOffset: number;
-}
 
 /**
  * Returns the end of the batches that can be served, which is before the first damaged one. Throws CorruptBatchError if

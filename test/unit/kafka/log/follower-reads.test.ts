@@ -9,11 +9,11 @@ import { NoRoom } from '../../../support/kafka/no-room.ts';
 
 describe("a response from a log's tail in memory", () => {
   it('holds four times as much for a follower as for a consumer, within the same budget', async () => {
-    const { log } = await logBed([0], {}, { hotTailBytes: 1e6 });
+    const { env, log } = await logBed([0], {}, { hotTailBytes: 1e6 });
     log.updateHighWatermark(1);
     const held = (['high-watermark', 'log-end'] as const).map((isolation) => {
       const pool = new ResponseMemoryPool(32 * BATCH_BYTES);
-      const room = new ResponseReservation(pool, false);
+      const room = new ResponseReservation(pool, false, env.clock);
       for (let read = 0; read < 6; read++)
         log.read({ startOffset: 0, maxBytes: 1e6, isolation, minOneMessage: true, room });
       return pool.usedBytes / BATCH_BYTES;
@@ -36,10 +36,10 @@ describe("a response from a log's tail in memory", () => {
   });
 
   it('takes no memory once its connection has closed', async () => {
-    const { log } = await logBed([0], {}, { hotTailBytes: 1e6 });
+    const { env, log } = await logBed([0], {}, { hotTailBytes: 1e6 });
     log.updateHighWatermark(1);
     const pool = new ResponseMemoryPool(1e6);
-    const room = new ResponseReservation(pool, false);
+    const room = new ResponseReservation(pool, false, env.clock);
     room.close();
     const read = log.read({
       startOffset: 0,

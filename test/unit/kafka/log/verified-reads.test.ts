@@ -212,7 +212,7 @@ it('the gaps of a compacted log are not damage', async () => {
 });
 
 it('a large batch is verified in chunks of the response budget, which are returned', async (t) => {
-  const { load } = await storedLog((log) => log.appendAsLeader(testBatch({ valueBytes: 300_000 }), 0));
+  const { env, load } = await storedLog((log) => log.appendAsLeader(testBatch({ valueBytes: 300_000 }), 0));
   const { log } = await load();
   const pool = new ResponseMemoryPool(2 ** 20);
   const used: number[] = [];
@@ -221,7 +221,8 @@ it('a large batch is verified in chunks of the response budget, which are return
     used.push(pool.usedBytes);
     takeBack(buffer);
   });
-  const read = () => log.readAsync({ ...READ, startOffset: 0, room: new ResponseReservation(pool, false) });
+  const read = () =>
+    log.readAsync({ ...READ, startOffset: 0, room: new ResponseReservation(pool, false, env.clock) });
   assert.equal((await read()).slice?.length, log.sizeBytes);
   assert.deepEqual([new Set(used), pool.usedBytes], [new Set([pool.chunkBytes]), 0]);
   pool.take(pool.freeBytes);
@@ -264,7 +265,8 @@ describe('a transaction index', () => {
     const count = 500;
     const { pathOf, flip, load } = await storedLog((log) => {
       for (const producerId of range(0, count).map(BigInt)) {
-        log.appendAsLeader(testBatch({ producerId, baseSequence: 0, transactional: true }), 0);
+        const batch = testBatch({ producerId, baseSequence: 0, transactional: true, valueBytes: 1000 });
+        log.appendAsLeader(batch, 0);
         log.appendAsLeader(endMarker('ABORT', producerId), 0, 'coordinator');
       }
     });
@@ -273,7 +275,17 @@ describe('a transaction index', () => {
     const reads = t.mock.method(log.cleanable.segments.active.records, 'readAsync');
     assert.equal(await abortedIn(log), 'CORRUPT_MESSAGE');
     assert.equal(log.damage?.firstOffset, 2 * count - 1);
-    assert.ok(reads.mock.callCount() > 0 && reads.mock.callCount() < count / 10);
+    assert.ok(reads.mock.callCount() > 0 && reads.mock.callCount() < count / 25);
+  });
+
+  it('is compared with the log although a later header is malformed', async () => {
+    const { env, pathOf, flip, load } = await storedLog(transactions, { indexIntervalBytes: 0 });
+    const later = batchesOf(env.disk.readFile(pathOf('.log')))[2] ?? assert.fail();
+    flip(pathOf('.txnindex'), 9, 16);
+    const { log } = await load();
+    flip(pathOf('.log'), later.start + BatchField.magic, 4);
+    assert.equal(await abortedIn(log), 'CORRUPT_MESSAGE');
+    assert.equal(log.damage?.firstOffset, 1);
   });
 
   it('that is damaged stops the cleaner, and is rebuilt after the offset index is deleted', async () => {

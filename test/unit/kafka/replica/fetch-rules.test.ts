@@ -18,7 +18,7 @@ import { BATCH_BYTES, type LogBed, logBed } from '../../../support/kafka/log-bed
 import { A, B, CONSUMER, ME, Outcome, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
 import { replicaManagerOptions } from '../../../support/kafka/replicas.ts';
 import { itEach } from '../../../support/kafka/rule-tables.ts';
-import { inTurns } from '../../../support/virtual-time.ts';
+import { inTurns, VirtualTime } from '../../../support/virtual-time.ts';
 
 interface Case {
   params?: Partial<FetchParams>;
@@ -104,7 +104,7 @@ describe('a fetch', () => {
       {
         params: {
           mayConvert: true,
-          room: new ResponseReservation(new ResponseMemoryPool(3 * BATCH_BYTES), false),
+          room: new ResponseReservation(new ResponseMemoryPool(3 * BATCH_BYTES), false, new VirtualTime()),
         },
       },
       1,
