@@ -12,7 +12,7 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
     name: 'replaysJournal',
     edits: [{ file: 'src/kafka/log/replay/journal-replay.ts', from: 'files.size === 0', to: 'true' }],
     tests: [crashes(/has lost durable records/)],
-    simulation: { system: 'kafka-power-single', seed: 2, steps: 4000, invariant: 'a record never changes' },
+    simulation: { system: 'kafka-power-single', seed: 1, steps: 4000, invariant: 'a record never changes' },
   },
   // A replay leaves out the entries that a truncation or a removal has voided.
   {
@@ -37,6 +37,6 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
         to: 'if (position + length > this.foundBytes) this.file.write(',
       },
     ],
-    simulation: { system: 'kafka-power-single', seed: 5, steps: 4000, invariant: 'producer state is kept' },
+    simulation: { system: 'kafka-power-single', seed: 33, steps: 4000, invariant: 'producer state is kept' },
   },
 ];
