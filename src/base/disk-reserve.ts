@@ -27,9 +27,9 @@ export const LOW_SPACE_REMEDY =
  */
 export const DISK_FULL_KEY = 'streamkeeper.disk.full';
 
-/** For a server that has met ENOSPC. With this much, it starts and can delete a topic. */
+/** For a server that has met ENOSPC. With this much, it can replay a journal, start, and delete a topic. */
 export const NO_SPACE_REMEDY =
-  'Free at least 8 MiB on the volume (removing segment files or transaction logs loses records)';
+  'Free at least 24 MiB on the volume (removing segment files, a journal or transaction logs loses records)';
 
 /**
  * The free space that producers may not use. `setting` is the value of {@link RESERVE_SETTING}, and `logCount`

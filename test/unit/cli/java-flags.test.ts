@@ -121,7 +121,7 @@ describe('a failure', () => {
   const system = (code: string) => Object.assign(new Error(`${code}: no, open '/x'`), { code });
   for (const [code, remedy] of [
     ['EACCES', /^EACCES: no, open '\/x': grant this user permission, or choose another path$/],
-    ['ENOSPC', /the disk is full: free some space, or choose another path.* 8 MiB .* loses records/],
+    ['ENOSPC', /the disk is full: free some space, or choose another path.* 24 MiB .* loses records/],
     ['EROFS', /the file system is read-only: choose another path$/],
   ] as const) {
     it(`of the system (${code}) is one line with the remedy`, () => {

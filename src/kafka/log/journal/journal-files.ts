@@ -1,9 +1,18 @@
 import type { Disk } from '../../../env/disk.ts';
-import type { Env } from '../../../env/env.ts';
-import { removeDirectoryAsync, renameAsync, statAsync, syncDirectoryAsync } from '../../../env/off-thread.ts';
-import { asideDirectoryName, JOURNAL_DIRECTORY } from '../common/directory-names.ts';
+import {
+  listAsync,
+  removeAsync,
+  removeDirectoryAsync,
+  renameAsync,
+  statAsync,
+  syncDirectoryAsync,
+} from '../../../env/off-thread.ts';
+import { JOURNAL_DIRECTORY } from '../common/directory-names.ts';
 import { isMissing } from '../common/log-error.ts';
 import { journalFileId } from './journal-format.ts';
+
+/** While this file exists, the others are being removed. A part of a journal could restore truncated records. */
+const OBSOLETE = 'obsolete';
 
 export function journalDirectoryOf(logDir: string): string {
   return `${logDir}/${JOURNAL_DIRECTORY}`;
@@ -31,22 +40,27 @@ export async function syncJournalDirectory(disk: Disk, logDir: string): Promise<
 export function journalFilesIn(disk: Disk, logDir: string): Map<string, number> {
   const directory = journalDirectoryOf(logDir);
   const files = new Map<string, number>();
-  for (const name of disk.stat(directory) === undefined ? [] : disk.list(directory)) {
+  const names = disk.stat(directory) === undefined ? [] : disk.list(directory);
+  for (const name of names.includes(OBSOLETE) ? [] : names) {
     const id = journalFileId(name);
     if (id !== undefined) files.set(`${directory}/${name}`, id);
   }
   return files;
 }
 
-/**
- * Removes a journal that is not in use, and whose logs are synced. A part of a journal could restore truncated records, so
- * it is first renamed like a deleted log, which any broker removes after a crash.
- */
-export async function removeJournal({ disk, random }: Env, logDir: string): Promise<void> {
+/** Durably removes the files of a journal that is not in use, and whose logs are synced. */
+export async function emptyJournal(disk: Disk, logDir: string): Promise<void> {
   const directory = journalDirectoryOf(logDir);
   if ((await statAsync(disk, directory)) === undefined) return;
-  const aside = `${logDir}/${asideDirectoryName({ topic: 'obsolete-journal', partition: 0 }, 'delete', random)}`;
-  await renameAsync(disk, directory, aside);
-  await syncDirectoryAsync(disk, logDir);
-  await removeDirectoryAsync(disk, aside);
+  const names = await listAsync(disk, directory);
+  const [first, ...others] = names.filter((name) => journalFileId(name) !== undefined);
+  if (first !== undefined) await renameAsync(disk, `${directory}/${first}`, `${directory}/${OBSOLETE}`);
+  for (const name of [...others, OBSOLETE]) await removeAsync(disk, `${directory}/${name}`);
+  await syncDirectoryAsync(disk, directory);
+}
+
+/** Also removes the directory, which on Windows must wait for every program that has one of its files open. */
+export async function removeJournal(disk: Disk, logDir: string): Promise<void> {
+  await emptyJournal(disk, logDir);
+  await removeDirectoryAsync(disk, journalDirectoryOf(logDir));
 }

@@ -82,12 +82,13 @@ function* intactBatchWith(
 ): FileComputation<RecordBatch | undefined> {
   const place = segment && (yield* segment.locate(offset));
   if (segment === undefined || place === undefined) return undefined;
-  const length = Math.min(place.bytes + READ_AHEAD_BYTES, segment.sizeBytes - place.position);
-  const bytes = yield* readAt(segment.records, place.position, Math.max(place.bytes, length));
-  const batch = batchAt(bytes, 0);
+  const batch = batchAt(yield* readAt(segment.records, place.position, place.bytes), 0);
+  // Compaction removes aborted batches and keeps their entries, so reading ahead for those would find nothing.
   if (batch?.isValid() !== true || batch.baseOffset > offset) return undefined;
   if (headers.size > MAX_KEPT_HEADERS) headers.clear();
-  keepHeaders(bytes, headers);
+  const from = place.position + place.bytes;
+  const length = Math.min(READ_AHEAD_BYTES, segment.sizeBytes - from);
+  if (length > 0) keepHeaders(yield* readAt(segment.records, from, length), headers);
   return batch;
 }
 

@@ -494,8 +494,11 @@ export class LocalLog {
     for (const segment of this.segments.all) segment.close();
   }
 
-  /** Stops all writes, and closes the files once they are no longer in use. */
+  /** Stops all writes but those of deferred appends, which may be acknowledged. Closes the files once they are no longer in use. */
   abandon(): void {
+    const { active } = this.segments;
+    if (this.writes.isSettled && !active.isSettled && !this.context.failures.isOffline(this.logDir))
+      this.inBackground('write the last records', () => active.settled());
     this.flusher.stop();
     this.durability.stop();
     this.pending.clear();

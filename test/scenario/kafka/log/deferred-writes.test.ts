@@ -93,6 +93,48 @@ describe('an append that the journal has', () => {
     assert.equal(storedEnd(log).messageOffset, 302);
   });
 
+  test('is written although a truncation has removed what the last round waits for', async (bed, log) => {
+    const segment = log.roll();
+    await bed.writeSlowly(log, ['a']);
+    let resume = () => {};
+    segment.holdWritesUntil(new Promise((resolve) => (resume = resolve)));
+    void bed.write(log, ['x'.repeat(5000)]);
+    await bed.sim.advance(20);
+    bed.host.disk.faults.asideProbability = 1;
+    log.truncateTo(1);
+    void bed.write(log, ['b']);
+    resume();
+    // The next append arrives while the write of the last one is in flight.
+    await undefined;
+    log.appendAsLeader(keyedBatch({ records: [['k', 'c']] }), 0);
+    await bed.sim.advance(50);
+    await bed.writeSlowly(await bed.log(1), ['d']);
+    await bed.writeSlowly(await bed.log(1), ['e']);
+    assert.equal(bed.file(SEGMENT.replace('-0', '-1')).size, (await bed.log(1)).sizeBytes);
+  });
+
+  test('stays in a log that is set aside', async (bed, log) => {
+    await bed.writeSlowly(log, ['a']);
+    await bed.write(log, ['b']);
+    await bed.manager.setAside(log.topicPartition);
+    await bed.manager.shutdown();
+    assert.equal(bed.file(SEGMENT.replace('/data/orders-0', log.directory)).size, log.sizeBytes);
+  });
+
+  test('leaves its log in doubt if its commit is damaged, also after an interrupted start', async (bed, log) => {
+    const isInDoubt = async () => {
+      bed.host.kill();
+      await bed.start();
+      return bed.manager.loadFindings()[0]?.mayLackUnflushed;
+    };
+    await bed.manager.checkpoints.writeBrokerEpoch(5);
+    await bed.write(log, ['a']);
+    assert.equal(await isInDoubt(), false);
+    for (const value of ['b', 'c', 'd']) await bed.write(await bed.log(), [value]);
+    bed.flipBit(bed.journalPaths[0] ?? '', 4096 + 50);
+    assert.deepEqual([await isInDoubt(), await isInDoubt()], [true, true]);
+  });
+
   test('is restored after the write to its segment has failed', async (bed, log) => {
     await bed.writeSlowly(log, ['a']);
     await bed.write(log, ['b']);
@@ -118,6 +160,15 @@ describe("the journal's directory", () => {
     await bed.manager.shutdown();
     assert.deepEqual(directories(), []);
     assert.ok(!bed.sim.logLines.some(({ text }) => /Ignoring/.test(text)));
+  });
+
+  test('is emptied at a start on Windows while a virus scanner reads one of its files', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.host.kill();
+    bed.host.disk.protectsOpenFiles = true;
+    bed.host.disk.otherPrograms.open(bed.file(bed.journalPaths[0] ?? ''), 60_000, 'delete');
+    await bed.start();
+    assert.deepEqual([await bed.values(), bed.problems, bed.journalPaths], [['a'], [], []]);
   });
 
   test('is created again if it is deleted under a running broker', async (bed, log) => {
