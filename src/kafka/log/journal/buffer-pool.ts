@@ -1,5 +1,5 @@
 /** Several times the largest append that a journal accepts. */
-const BUFFER_BYTES = 1024 * 1024;
+const BUFFER_BYTES = 2 * 1024 * 1024;
 
 /** Reuses the memory of a journal's writes. Allocating it for each would cause a full garbage collection for every 64 MB. */
 export class BufferPool {

@@ -7,9 +7,9 @@ import type { BufferPool } from './buffer-pool.ts';
 /** A round of writes starts after this pause in the appends, at this age of its first one, or with this many buffers. */
 const PAUSE_MS = 10;
 const MAX_AGE_MS = 250;
-const ROUND_BUFFERS = 4;
+const ROUND_BUFFERS = 2;
 /** Bounds the memory while the segments cannot be written. */
-const MAX_BUFFERS = 16;
+const MAX_BUFFERS = 8;
 /** Small writes can run on the main thread. */
 const SEGMENTS_PER_TURN = 64;
 

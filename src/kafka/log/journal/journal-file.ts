@@ -60,7 +60,7 @@ export class JournalFile {
   }
 
   /** Writes a commit of `length` bytes, and resolves when it is durable. */
-  async commit(
+  commit(
     header: CommitHeader,
     entries: readonly JournalEntry[],
     length: number,
@@ -78,11 +78,12 @@ export class JournalFile {
     const buffer = memory.take(end - position);
     const bytes = buffer.subarray(0, end - position);
     encodeCommit(this.id, header, entries, bytes);
-    await writeThrough(this.file, bytes, position);
-    memory.giveBack(buffer);
-    if (!grows) return;
-    this.isGrowing = false;
-    this.space.wrote(end - size);
+    return writeThrough(this.file, bytes, position).then(() => {
+      memory.giveBack(buffer);
+      if (!grows) return;
+      this.isGrowing = false;
+      this.space.wrote(end - size);
+    });
   }
 
   /** Ignores a disk error, because every commit has already reported its own result. */

@@ -24,6 +24,7 @@ import {
 const LARGE_APPEND_BYTES = 256 * 1024;
 /** Bounds the memory on a slow or stalled disk. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+const MAX_COMMIT_BYTES = 2 * 1024 * 1024;
 /** Logs that a checkpoint or a replay syncs at a time. */
 export const CONCURRENT_SYNCS = 3;
 
@@ -181,7 +182,10 @@ export class Journal {
   private fits(file: JournalFile, length: number): boolean {
     const next = this.queue.peek();
     if (next === undefined) return false;
-    return length + next.bytes <= file.room || (file.position === 0 && length === COMMIT_HEADER_BYTES);
+    return (
+      length + next.bytes <= Math.min(file.room, MAX_COMMIT_BYTES) ||
+      (file.position === 0 && length === COMMIT_HEADER_BYTES)
+    );
   }
 
   /** Creates the current file if there is none. A replay must be able to find that file and the logs. */
@@ -229,16 +233,18 @@ export class Journal {
     if (hasTruncation) this.lastTruncation = header.sequence;
     this.onCheckpointStored = undefined;
     const beganMs = env.clock.monotonicMs();
-    const entries = taken.map(({ entry }) => entry);
+    const callbacks = taken.map(({ done }) => done);
+    // The commit has a copy of the records, so nothing may keep their requests' buffers while it is in flight.
+    const entries = (): JournalEntry[] => taken.splice(0).map(({ entry }) => entry);
     const written = progress
-      .during(() => file.commit(header, entries, length, this.memory))
+      .during(() => file.commit(header, entries(), length, this.memory))
       .catch((error: unknown) => this.fail(failures.translate(this.logDir, 'write its journal', error)));
     this.commits = Promise.all([written, this.commits]).then(() => {
       const isCommitted = !failures.isOffline(this.logDir);
       this.lastDurable = header.sequence;
       flushMs.add(env.clock.monotonicMs() - beganMs);
       this.work();
-      for (const { done } of taken) done(isCommitted);
+      for (const done of callbacks) done(isCommitted);
       onCheckpointStored?.();
     });
   }
