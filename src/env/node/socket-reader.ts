@@ -6,6 +6,21 @@ const READ_BYTES = 256 * 1024;
 /** Shared by all sockets: each read is delivered before the next one starts. */
 const shared = Buffer.allocUnsafeSlow(READ_BYTES);
 
+let meter: { readonly intervalBytes: number; readonly action: () => void; bytes: number } | undefined;
+
+/** Runs `action` whenever the sockets of this thread have received another `intervalBytes`. Replaces an earlier action. */
+export function afterEveryReceived(intervalBytes: number, action: () => void): void {
+  meter = { intervalBytes, action, bytes: 0 };
+}
+
+function countReceived(bytes: number): void {
+  if (meter === undefined) return;
+  meter.bytes += bytes;
+  if (meter.bytes < meter.intervalBytes) return;
+  meter.bytes = 0;
+  meter.action();
+}
+
 /** Receives the bytes of one socket. Until a consumer is attached, it buffers them and pauses the socket. */
 export class SocketReader {
   private readonly early: Buffer[] = [];
@@ -42,6 +57,7 @@ export class SocketReader {
       return false;
     }
     this.take(bytes);
+    countReceived(bytes.length);
     return true;
   }
 

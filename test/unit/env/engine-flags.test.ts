@@ -20,3 +20,28 @@ it("V8 accepts a broker's flags", () => assert.deepEqual(tuneAs('24.0.0'), ['cha
 
 it("a broker on an untested Node keeps V8's defaults", () =>
   assert.deepEqual(tuneAs('27.0.0'), ['unchanged', '']));
+
+for (const [node, expected] of [
+  ['24.0.0', 'true'],
+  ['27.0.0', 'false'],
+]) {
+  it(`a broker on Node ${node} starts a minor GC after 8 MB of traffic: ${expected}`, () => {
+    const program = `
+      import { GCProfiler } from 'node:v8';
+      import { tuneEngineForBroker } from '${builtUrl('src/env/node/processes.js')}';
+      import { SocketReader } from '${builtUrl('src/env/node/socket-reader.js')}';
+      Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${node}' } });
+      tuneEngineForBroker();
+      const reader = new SocketReader();
+      reader.open(() => {});
+      const bytes = Buffer.alloc(8_000_000);
+      reader.onread.callback(bytes.length, bytes);
+      const profiler = new GCProfiler();
+      profiler.start();
+      reader.onread.callback(bytes.length - 1, bytes);
+      reader.onread.callback(1, bytes);
+      process.stdout.write(String(profiler.stop().statistics.some(({ gcType }) => gcType === 'Scavenge')));`;
+    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program]);
+    assert.deepEqual([String(stdout), String(stderr)], [expected, '']);
+  });
+}
