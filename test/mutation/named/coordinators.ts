@@ -54,7 +54,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [{ file: TRANSACTION_TEST, name: /cannot commit after another producer/, error: /is not fenced/ }],
     simulation: {
       system: 'kafka-coordinators',
-      seed: 30,
+      seed: 66,
       steps: 3000,
       invariant: 'a producer that is fenced commits nothing',
     },
@@ -78,7 +78,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [{ file: TRANSACTION_TEST, name: /completes decided transactions/, error: /\+ +'ABORT'/ }],
     simulation: {
       system: 'kafka-coordinators',
-      seed: 11,
+      seed: 135,
       steps: 3000,
       invariant: 'every entry is moved once and in order',
     },

@@ -20,7 +20,7 @@ export const JOURNAL_MUTATIONS: readonly NamedMutation[] = [
     edits: [
       { file: 'src/kafka/log/replay/journal-reader.ts', from: 'last !== undefined; last', to: 'false; last' },
     ],
-    tests: [crashes(/seed 4: compacted has lost durable records/)],
+    tests: [crashes(/seed 6: large has lost durable records/)],
   },
   // Recovery writes again what no successful sync has covered.
   {

@@ -233,7 +233,7 @@ export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
     ],
     simulation: {
       system: 'kafka-cluster',
-      seed: 2,
+      seed: 3,
       steps: 300,
       invariant: 'every acknowledged record or an error',
     },
