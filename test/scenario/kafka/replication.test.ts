@@ -92,6 +92,7 @@ describe('replicas on three brokers', () => {
     await cluster.until('broker 2 is in sync', async () => (await isr(cluster, 1)).length === 3);
     assert.equal(await produce(cluster, 3, 'three'), ErrorCode.NONE);
     assert.deepEqual(await consume(cluster, 3), ['one', 'two', 'three']);
+    await cluster.sim.advance(SEGMENT_DELAY_MS);
     assert.deepEqual(segment(cluster, 2), segment(cluster, 3));
   });
 
@@ -105,6 +106,7 @@ describe('replicas on three brokers', () => {
     await cluster.startBroker(2);
     await cluster.startBroker(3);
     await cluster.until('all are in sync', async () => (await isr(cluster)).join() === '1,2,3');
+    await cluster.sim.advance(SEGMENT_DELAY_MS);
     assert.deepEqual(segment(cluster, 2), segment(cluster, 1));
     assert.deepEqual(segment(cluster, 3), segment(cluster, 1));
   });
@@ -136,6 +138,7 @@ describe('replicas on three brokers', () => {
       assert.equal(await produce(cluster, 1, 'two'), ErrorCode.NONE);
       await cluster.startBroker(3);
       await cluster.until('broker 3 is in', async () => (await isr(cluster, 2)).join() === '1,2,3', 60_000);
+      await cluster.sim.advance(SEGMENT_DELAY_MS);
       assert.deepEqual(segment(cluster, 3), segment(cluster, 1));
     },
     { 'inter.broker.protocol.version': '2.6' },
