@@ -107,7 +107,7 @@ describe('commands about topics, groups and configurations', () => {
     assert.match(stdout, /\[ids, seqid, topics\]/);
   });
 
-  it('compares replicas until it is interrupted', { timeout: 30_000 }, async () => {
+  it('compares replicas until it is interrupted', async () => {
     await shown('kafka-topics', '--create --topic compared --partitions 2');
     const given = ['--topics-include', 'compared', '--report-interval-ms', '1', '--max-wait-ms', '10'];
     const args = ['--broker-list', cluster.broker.bootstrapServers, ...given];

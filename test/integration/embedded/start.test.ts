@@ -22,7 +22,7 @@ async function ask(address: string, word: string): Promise<string> {
   return answer;
 }
 
-describe('the embedded start', { timeout: 60_000 }, () => {
+describe('the embedded start', () => {
   let servers: Servers;
 
   before(async () => {

@@ -14,9 +14,7 @@ import { withPlatform } from '../../support/with-platform.ts';
 
 type Done = (error: Error | null, addresses?: dns.LookupAddress[]) => void;
 
-it('a lookup that outlasts a connect timeout is named, and serves the next connection', {
-  timeout: 20_000,
-}, async (t) => {
+it('a lookup that outlasts a connect timeout is named, and serves the next connection', async (t) => {
   const net = new NodeNet();
   const listener = await net.listen({ host: '127.0.0.1', port: 0 }, (connection) => connection.destroy());
   t.after(() => listener.close());

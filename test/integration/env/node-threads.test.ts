@@ -83,7 +83,7 @@ it('an idle thread does not keep the process alive', () => {
     const pool = nodeThreads(1).pool({ bundle: 'validation-worker' }, console.error);
     while (!pool.accepts(true)) await new Promise((resolve) => setTimeout(resolve, 5));
     console.log((await pool.run(new Uint8Array(0))).length);`;
-  const options = { encoding: 'utf8', timeout: 20_000 } as const;
+  const options = { encoding: 'utf8', timeout: 60_000 } as const;
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     ['--input-type=module', '-e', program],

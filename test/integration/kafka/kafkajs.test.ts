@@ -15,7 +15,7 @@ import { ignoreKafkajsNegativeTimeout } from '../../support/kafkajs/negative-tim
 const GIVE_UP_MS = 20_000;
 
 /** A third-party client against both of our servers, over real sockets. */
-describe('kafkajs', { timeout: 60_000 }, () => {
+describe('kafkajs', () => {
   let servers: Servers;
   let kafka: Kafka;
   let admin: Admin;

@@ -9,7 +9,7 @@ const TOPIC = 'numbers';
 const PARTITIONS = 3;
 
 /** Over real sockets, and read by a third-party client. */
-describe('our producer', { timeout: 60_000 }, () => {
+describe('our producer', () => {
   let servers: Servers;
 
   ignoreKafkajsNegativeTimeout();

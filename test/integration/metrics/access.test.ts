@@ -41,9 +41,7 @@ test('a metrics port on loopback rejects the host names of web sites; on another
   }
 });
 
-test('the metrics of secured servers need the token, and the probes do not', {
-  timeout: 60_000,
-}, async (t) => {
+test('the metrics of secured servers need the token, and the probes do not', async (t) => {
   const workspace = new Workspace('metrics');
   t.after(() => workspace.remove());
   const directory = workspace.dir('security');
@@ -60,7 +58,7 @@ test('the metrics of secured servers need the token, and the probes do not', {
   for (const path of ['/health', '/ready']) assert.equal(await statusOf(new URL(path, url)), 200);
 });
 
-test('secured servers warn of each metrics port that needs no token', { timeout: 60_000 }, async (t) => {
+test('secured servers warn of each metrics port that needs no token', async (t) => {
   const workspace = new Workspace('metrics');
   t.after(() => workspace.remove());
   const script = `

@@ -362,7 +362,7 @@ describe("the schema registry's REST API", () => {
     assert.equal(response.headers.get('transfer-encoding'), 'chunked');
   });
 
-  it('registers a schema while other uploads are stalled', { timeout: 20_000 }, async () => {
+  it('registers a schema while other uploads are stalled', async () => {
     const options = { method: 'POST', headers: { 'content-length': 1_000_000, expect: '100-continue' } };
     const stalled = Array.from({ length: 32 }, () =>
       httpRequest(`${cluster.schemaRegistryUrl}/subjects/a`, options),

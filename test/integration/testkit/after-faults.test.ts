@@ -121,10 +121,7 @@ describe('the test cluster has all servers, preferred leaders and empty topics',
   for (const { name, inject, atController } of sweep(CASES)) {
     for (const length of LENGTHS) {
       const skip = length === 'long' && name.startsWith('ZooKeeper request disconnect') && NEVER_IDLE;
-      it(`after ${name} in a ${length} test, with reset() and with clean()`, {
-        timeout: 120_000,
-        skip,
-      }, async () => {
+      it(`after ${name} in a ${length} test, with reset() and with clean()`, { skip }, async () => {
         await using cluster = await startCluster({
           brokers: 3,
           topics: { orders: 3 },

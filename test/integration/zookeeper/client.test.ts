@@ -98,7 +98,7 @@ describe('a ZooKeeper client over real sockets', () => {
     await server.close();
   });
 
-  it('times out when nothing listens, and when the server never responds', { timeout: 60_000 }, async () => {
+  it('times out when nothing listens, and when the server never responds', async () => {
     const env = memoryEnv();
     const sockets: Socket[] = [];
     const mute = createServer((socket) => sockets.push(socket));

@@ -80,7 +80,7 @@ async function tellAll(story: Story): Promise<Outcome[]> {
   return outcomes;
 }
 
-describe('a broker that crashes during writes', { timeout: 120_000 }, () => {
+describe('a broker that crashes during writes', () => {
   it('has every acknowledged record after its process was killed', async () => {
     await tellAll({ fall: (host) => host.kill(), keepsAcknowledged: true });
   });

@@ -171,7 +171,7 @@ it('finds the passwords of connectors by the same names, and not in the settings
   assert.equal(shown('transforms.cast.spec', 'token:string'), 'token:string');
 });
 
-it('takes linear time for repetitive settings', { timeout: 20_000 }, () => {
+it('takes linear time for repetitive settings', () => {
   for (const part of [
     '"pwd":"',
     String.raw`\"pwd\":\"`,

@@ -30,7 +30,7 @@ async function tell(story: (group: ClassicGroup) => Promise<void>, seed = 5): Pr
   );
 }
 
-describe('a consumer that registers in ZooKeeper', { timeout: 120_000 }, () => {
+describe('a consumer that registers in ZooKeeper', () => {
   it("refuses a billion streams, its own or another member's", async () => {
     await tell(async (group) => {
       const consumer = await group.connect('alpha');

@@ -18,7 +18,7 @@ import { JoinGroupRequest } from '../../../../src/wire/kafka/messages/11-join-gr
 import { Trial } from '../../../support/kafkajs/kafkajs-trial.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
-describe('a consumer of the facade', { timeout: 120_000 }, () => {
+describe('a consumer of the facade', () => {
   // Without fetch sessions, so that the broker does not rotate the partitions of a fetch.
   const world = new KafkaJSWorld(1, { 'max.incremental.fetch.session.cache.slots': '0' });
   before(() => world.run(() => world.cluster.start(1)));

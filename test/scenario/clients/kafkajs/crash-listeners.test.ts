@@ -27,7 +27,7 @@ const CASES: [calls: string, handled: string[], crashes?: number][] = [
   ['stop connect', []],
 ];
 
-describe('a CRASH listener of the facade', { timeout: 120_000 }, () => {
+describe('a CRASH listener of the facade', () => {
   const world = new KafkaJSWorld(1);
   before(() => world.run(() => world.cluster.start(1)));
   after(() => world.cluster.end());

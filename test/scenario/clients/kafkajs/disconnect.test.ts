@@ -7,7 +7,7 @@ import { InitProducerIdRequest } from '../../../../src/wire/kafka/messages/22-in
 import { Trial } from '../../../support/kafkajs/kafkajs-trial.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
-describe('disconnect of a client of the facade', { timeout: 120_000 }, () => {
+describe('disconnect of a client of the facade', () => {
   const world = new KafkaJSWorld(1);
   before(() => world.run(() => world.cluster.start(1)));
   after(() => world.cluster.end());

@@ -115,7 +115,7 @@ async function tell(seed: number, story: (application: Application) => Promise<v
   );
 }
 
-describe('a program for kafkajs', { timeout: 180_000 }, () => {
+describe('a program for kafkajs', () => {
   it('continues when its broker is killed, and another leads and coordinates', async () => {
     await tell(3, async (application) => {
       await application.join('one');

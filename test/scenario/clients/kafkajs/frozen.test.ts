@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { ClientMetrics } from '../../../../src/clients/metrics/client-metrics.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
-describe('a producer of the facade that is kept between the calls of a function', { timeout: 60_000 }, () => {
+describe('a producer of the facade that is kept between the calls of a function', () => {
   it('writes each message once, however long its process was frozen and whatever became of its connections', async () => {
     const world = new KafkaJSWorld(1);
     await world.run(async () => {

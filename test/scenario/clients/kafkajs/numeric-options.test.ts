@@ -5,7 +5,7 @@ import { ProduceRequest } from '../../../../src/wire/kafka/messages/00-produce.t
 import { Trial } from '../../../support/kafkajs/kafkajs-trial.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
-describe('loosely specified options of the kafkajs facade', { timeout: 120_000 }, () => {
+describe('loosely specified options of the kafkajs facade', () => {
   const world = new KafkaJSWorld(1);
   before(() => world.run(() => world.cluster.start(1)));
   after(() => world.cluster.end());

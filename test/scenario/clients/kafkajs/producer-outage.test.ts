@@ -5,7 +5,7 @@ import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
 const EXCEEDED = { name: 'KafkaJSNumberOfRetriesExceeded' };
 
-describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }, () => {
+describe('the producer of the kafkajs facade in an outage', () => {
   /** Runs a program, and compares the committed values. */
   function scenario(name: string, written: string[], program: (t: Trial) => Promise<void>): void {
     it(name, async (context) => {

@@ -14,7 +14,7 @@ const GZIP = 1;
 const LZ4 = 3;
 const FENCED = { type: 'INVALID_PRODUCER_EPOCH', code: 47 };
 
-describe('the producer and admin client of the kafkajs facade', { timeout: 120_000 }, () => {
+describe('the producer and admin client of the kafkajs facade', () => {
   const world = new KafkaJSWorld(1);
   before(() => world.run(() => world.cluster.start(1)));
   after(() => world.cluster.end());

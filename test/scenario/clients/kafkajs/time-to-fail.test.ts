@@ -6,7 +6,7 @@ import { CreateTopicsRequest } from '../../../../src/wire/kafka/messages/19-crea
 import { Trial } from '../../../support/kafkajs/kafkajs-trial.ts';
 import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
 
-describe('the time limits of consumer and admin calls of the facade', { timeout: 120_000 }, () => {
+describe('the time limits of consumer and admin calls of the facade', () => {
   const world = new KafkaJSWorld(1);
   before(() => world.run(() => world.cluster.start(1)));
   after(() => world.cluster.end());

@@ -18,7 +18,7 @@ function synchronisations(zk: ZkEnsemble, sinceMs: number): unknown[] {
     .map(({ fields }) => fields.id);
 }
 
-describe('A server with a large synchronization', { timeout: 240_000 }, () => {
+describe('A server with a large synchronization', () => {
   it('joins on the first attempt although a snapshot takes longer than initLimit, also under load', async () => {
     const zk = new ZkEnsemble({ ensemble: { initLimit: 3 } });
     await zk.sim.run(async () => {

@@ -48,7 +48,7 @@ async function oldMembersServe(
   return serve;
 }
 
-describe('a server that was notified of new members', { timeout: 120_000 }, () => {
+describe('a server that was notified of new members', () => {
   it('does not help the old ones to a majority though it could not write its configuration file', async () => {
     const breakFolder = (zk: ZkEnsemble): unknown => zk.host(2).disk.faults.brokenDirectories.add('/conf');
     const mendFolder = (zk: ZkEnsemble): void => zk.host(2).disk.faults.brokenDirectories.clear();

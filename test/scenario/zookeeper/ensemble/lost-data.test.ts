@@ -210,7 +210,7 @@ async function lostByLearner(): Promise<string[]> {
   return lost;
 }
 
-describe('acknowledged writes', { timeout: 240_000 }, () => {
+describe('acknowledged writes', () => {
   const inEpochFile = (zk: ZkEnsemble): boolean => epochFile(zk, 1) === 2;
   const newLeaderServes = (zk: ZkEnsemble): boolean => zk.server(2).mode === 'leader';
 

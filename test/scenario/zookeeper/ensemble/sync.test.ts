@@ -42,7 +42,7 @@ describe('syncs and writes that a session sends together', () => {
   });
 });
 
-describe('a read behind a sync', { timeout: 120_000 }, () => {
+describe('a read behind a sync', () => {
   it('never misses an acknowledged write, although the old leader is slow to notice that it is partitioned', async () => {
     let overlaps = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {

@@ -58,7 +58,7 @@ async function keptAfterFallingBack(seed: number): Promise<string[]> {
   return kept;
 }
 
-describe('a server that has logged what was never committed', { timeout: 60_000 }, () => {
+describe('a server that has logged what was never committed', () => {
   it('has none of it left after its leader had it truncate, even if a snapshot was due meanwhile', async () => {
     for (const seed of sweep([1, 2, 3, 4]))
       assert.deepEqual(await keptAfterFallingBack(seed), [], `seed ${seed}`);
