@@ -45,6 +45,20 @@ describe('an append that the journal has', () => {
     assert.ok(fileSizes.size <= 5, `${fileSizes.size} sizes`);
   });
 
+  test(
+    'reaches its segment earlier once about 4 MiB are waiting',
+    async (bed, log) => {
+      await bed.writeSlowly(log, ['a']);
+      for (let ms = 0; ms < 50; ms++) {
+        void bed.write(log, ['x'.repeat(100_000)]);
+        await bed.sim.advance(1);
+      }
+      assert.ok(bed.file(SEGMENT).size > 3 * MIB, `${bed.file(SEGMENT).size} bytes are written`);
+    },
+    // Without a reserve, no measurement of the free space starts the writes.
+    (bed) => Object.assign(bed.options, { reserveBytes: () => 0 }),
+  );
+
   test('is written before a later append that bypasses the journal', async (bed, log) => {
     await bed.writeSlowly(log, ['a']);
     await bed.write(log, ['b', LARGE, 'c']);
@@ -146,6 +160,24 @@ describe('an append that the journal has', () => {
     bed.host.disk.faults.capacityBytes = Number.POSITIVE_INFINITY;
     await bed.start();
     assert.deepEqual(await bed.values(), ['a', 'b']);
+  });
+});
+
+describe('an append that bypasses the journal', () => {
+  test('does not count before it is written, also if a truncation has shortened it', async (bed, log) => {
+    const segment = log.roll();
+    await bed.writeSlowly(log, ['a']);
+    let resume = () => {};
+    segment.holdWritesUntil(new Promise((resolve) => (resume = resolve)));
+    log.appendAsLeader(
+      Buffer.concat([LARGE, 'b'].map((value) => keyedBatch({ records: [['k', value]] }))),
+      0,
+    );
+    log.truncateTo(2);
+    assert.equal(log.writes.end.messageOffset, 1);
+    resume();
+    await bed.write(log, []);
+    assert.equal(log.writes.end.messageOffset, 2);
   });
 });
 

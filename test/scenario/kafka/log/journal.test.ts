@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { JOURNAL_LIMITS } from '../../../../src/kafka/log/journal/journal.ts';
+import { journalDirectoryOf } from '../../../../src/kafka/log/journal/journal-files.ts';
 import { keyedBatch } from '../../../support/kafka/compaction.ts';
 import { LARGE, SEGMENT, test } from '../../../support/kafka/journal-bed.ts';
+import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
+import { logConfig } from '../../../support/kafka/log-env.ts';
 
 describe('the journal', () => {
   test('appears with the first write, and a clean stop removes it', async (bed, log) => {
@@ -43,6 +46,17 @@ describe('the journal', () => {
       assert.deepEqual([log.recoveryPoint, bed.journalPaths], [2, []]);
     },
     (bed) => Object.assign(bed.config, { flushMessages: 2 }),
+  );
+
+  test(
+    'is not used by a future log, whose directory is renamed when it replaces the current log',
+    async (bed, log) => {
+      const future = bed.manager.createFuture(log, log.logDir === '/data' ? '/other' : '/data');
+      await future.flush();
+      for (const value of ['a', 'b']) await bed.write(future, [value]);
+      assert.equal(future.recoveryPoint, 2);
+    },
+    (bed) => Object.assign(bed.options, { logDirs: ['/data', '/other'] }),
   );
 
   test('does not get a large append, and later ones wait for its sync', async (bed, log) => {
@@ -121,6 +135,16 @@ describe('the journal', () => {
     },
     (bed) => Object.assign(bed.options, { journalLimits: { ...JOURNAL_LIMITS, fileBytes: 32_768 } }),
   );
+
+  test('leaves the rest of its queued appends to a flush after a truncation', async (bed, log) => {
+    await bed.write(log, ['a']);
+    for (const value of ['b', 'c']) log.appendAsLeader(keyedBatch({ records: [['k', value]] }), 0);
+    log.truncateTo(2);
+    await bed.write(log, []);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a', 'b']);
+  });
 
   test('divides the appends of one turn into commits of at most 2 MiB', async (bed, log) => {
     await bed.write(log, ['a']);
@@ -202,6 +226,38 @@ describe('a replay', () => {
     assert.deepEqual(await bed.values(), ['a']);
   });
 
+  test(
+    'restores the records after a truncation into a compacted segment',
+    async (bed, log) => {
+      log.cleanable.isFullyReplicated = () => true;
+      await bed.write(log, ['a', 'b']);
+      log.appendAsLeader(keyedBatch({ records: [['other', 'c']] }), 0);
+      await bed.write(log, []);
+      log.roll();
+      log.updateHighWatermark(log.logEnd);
+      await bed.sim.advance(30_000);
+      assert.deepEqual(await bed.values(), ['b', '2 oth']);
+      log.truncateTo(2);
+      for (const value of ['d', 'e']) await bed.write(log, [value]);
+      bed.losePower();
+      await bed.start();
+      assert.deepEqual(await bed.values(), ['b', 'd', 'e']);
+    },
+    (bed) => Object.assign(bed.config, { compact: true, delete: false, minCleanableDirtyRatio: 0 }),
+  );
+
+  test('restores an old message, which has no leader epoch, after a batch that has one', async (bed, log) => {
+    await bed.write(log, ['a'], 5);
+    await bed.sim.advance(125_000);
+    log.updateConfig(logConfig({ ...bed.config, messageFormatMagic: 1 }));
+    const record = { offset: 1, timestamp: 1000, key: Buffer.from('k'), value: Buffer.from('b') };
+    log.appendAsLeader(buildLegacySet([record], { magic: 1, compression: 'none' }), 5);
+    await bed.write(log, []);
+    bed.losePower();
+    await bed.start();
+    assert.deepEqual(await bed.values(), ['a', 'b']);
+  });
+
   test('does not restore the records of an earlier log with the same topic id', async (bed, log) => {
     await bed.write(log, ['a']);
     await bed.manager.delete(log.topicPartition);
@@ -277,6 +333,18 @@ describe('a replay', () => {
     assert.ok(!bed.sim.logLines.some(({ text }) => /Truncated|Damaged/.test(text)));
   });
 
+  test('does not count a torn large append as synced because a later append was committed', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.host.disk.faults.extraSyncMs = (bytes) => (bytes > LARGE.length ? 1000 : 0);
+    void bed.write(log, [LARGE, 'b']);
+    await bed.sim.advance(100);
+    bed.host.kill();
+    bed.flipBit(SEGMENT, 1000);
+    await bed.start();
+    const { logEndOffset, damage } = await bed.log();
+    assert.deepEqual([logEndOffset, damage], [1, undefined]);
+  });
+
   test('restores records behind an older damaged header', async (bed, log) => {
     await bed.write(log, ['a', 'b']);
     await bed.sim.advance(125_000);
@@ -339,6 +407,7 @@ describe('after another program has used the directory, a replay', () => {
         await bed.values(),
         other.map((value) => value.slice(0, 5)),
       );
+      assert.ok(bed.sim.logLines.some(({ text }) => /have other records than its journal/.test(text)));
     });
   }
 
@@ -380,6 +449,19 @@ describe('after another program has used the directory, a replay', () => {
     });
     await bed.start();
     assert.deepEqual(await bed.values(), ['a', 'x']);
+  });
+
+  test('does nothing after its clean stop, also if the first start cannot remove the journal', async (bed, log) => {
+    await bed.write(log, ['a']);
+    bed.losePower();
+    await bed.asOtherProgram(() => bed.manager.shutdown());
+    bed.host.disk.faults.unwritable.set(journalDirectoryOf('/data'), 'EACCES');
+    await bed.start();
+    assert.ok(bed.manager.failures.isOffline('/data'));
+    bed.host.kill();
+    bed.host.disk.faults.unwritable.clear();
+    await bed.start();
+    assert.deepEqual(await bed.values(), []);
   });
 
   test('does nothing if that program has stopped cleanly', async (bed, log) => {
