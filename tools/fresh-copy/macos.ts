@@ -38,7 +38,8 @@ async function imitateMacos(toolbox: Toolbox, { home, env }: NewUser): Promise<s
     `HOME=${home}`,
     `PATH=${bin}`,
     `TMPDIR=${join(home, TEMPORARY)}`,
-    'LANG=en_US.UTF-8',
+    `LANG=${env.LANG}`,
+    `TZ=${env.TZ}`,
     `NODE_OPTIONS=--require ${JSON.stringify(preload)}`,
     'npm_config_update_notifier=false',
   ];
