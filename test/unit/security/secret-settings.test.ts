@@ -193,7 +193,11 @@ it('takes linear time for repetitive settings', () => {
     ' ',
   ]) {
     const text = part.repeat(50_000);
+    const before = process.cpuUsage();
     const isChanged = withoutEmbeddedSecrets(text) !== text;
     assert.ok(mayHoldSecret(text) || !isChanged, part);
+    // CPU time does not grow with the machine's load. A linear scan needs a small part of this limit.
+    const cpuMs = process.cpuUsage(before).user / 1000;
+    assert.ok(cpuMs < 10_000, `${part}: ${cpuMs} ms`);
   }
 });

@@ -55,7 +55,10 @@ describe('a stop', () => {
         const values = [...'abcdefgh'];
         Object.assign(bed.host.disk.faults, { minSyncMs: 10, maxSyncMs: 10 });
         for (const value of values.slice(0, -1)) await bed.write(log, [value]);
-        const written = bed.write(log, values.slice(-1)).catch(() => undefined);
+        // The stop may close the log before it has confirmed this append.
+        const written = bed
+          .write(log, values.slice(-1))
+          .catch(({ message }) => assert.match(message, /is closed/));
         await bed.sim.advance(delayMs);
         await Promise.all([bed.manager.shutdown(), written]);
         bed.losePower();
