@@ -161,6 +161,7 @@ const memory: Scenario = {
   name: 'lab file, memory',
   shows: 'memory stays flat over an hour of simulated time, and over resets',
   fullOnly: true,
+  runsAlone: true,
   run: ({ toolbox, say }) =>
     visitLabFile(toolbox, { pictures: 'lab-file' }, async (visit) => {
       const { page, url } = visit;
