@@ -6,15 +6,17 @@ export interface StoredRecord {
   readonly value: string;
 }
 
-/** The committed records of each partition, up to its high watermark. */
+/** The records of each partition up to its high watermark. With `read_committed`, it waits for open transactions. */
 export async function readPartitions(
   bootstrapServers: string,
   topic: string,
   count: number,
+  isolationLevel: 'read_committed' | 'read_uncommitted' = 'read_committed',
 ): Promise<StoredRecord[][]> {
   await using consumer = createConsumer({
     bootstrapServers,
     fetchMaxWaitMs: 20,
+    isolationLevel,
     valueDeserializer: stringSerde,
   });
   // A reader of committed records would get the last stable offset, which is behind while markers are being written.

@@ -14,7 +14,6 @@ import type { Volume } from './volume.ts';
 const PARTITIONS = 24;
 const TRANSACTIONAL_ID = 'shop';
 const GROUP = 'billing';
-const LOST_RECORDS = 'lost records';
 
 const CONFIG = {
   'zookeeper.session.timeout.ms': '2000',
@@ -87,13 +86,31 @@ class Load {
     const found = new Set(values);
     const scratch = this.scratchValue === undefined ? undefined : (await this.values('scratch', 1)).join();
     const counts = {
-      [LOST_RECORDS]: [...this.acknowledged].filter((value) => !found.has(value)).length,
+      'lost records': this.missingFrom(found),
       'aborted records': values.filter((value) => this.aborted.has(value)).length,
       'repeated records': values.length - found.size,
       'lost offset commits': this.committedOffset - (committed?.offset ?? 0),
       'recreated topics with other records': Number(scratch !== this.scratchValue),
     };
     return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0));
+  }
+
+  /**
+   * The number of acknowledged records that the broker no longer has. It does not wait for open transactions: without
+   * fsync, a cut can keep a transaction's records and lose its state, and such a transaction never ends.
+   */
+  async lostRecords(): Promise<number> {
+    const records = await readPartitions(
+      this.options.bootstrapServers,
+      'orders',
+      PARTITIONS,
+      'read_uncommitted',
+    );
+    return this.missingFrom(new Set(records.flat().map(({ value }) => value)));
+  }
+
+  private missingFrom(found: ReadonlySet<string>): number {
+    return [...this.acknowledged].filter((value) => !found.has(value)).length;
   }
 
   private async values(topic: string, partitions: number): Promise<string[]> {
@@ -151,12 +168,13 @@ class Load {
   }
 }
 
-/** Runs servers on new directories of the volume, until `cuts` are done or one has caused faults. */
+/** Runs servers on new directories of the volume, and calls `check` after each cut and restart. */
 async function cutRepeatedly(
   { toolbox, workspace, volume }: { toolbox: Toolbox; workspace: Workspace; volume: Volume },
   cuts: number,
   config: Record<string, string>,
-): Promise<{ load: Load; faults: Record<string, number> }> {
+  check: (load: Load) => Promise<void>,
+): Promise<Load> {
   const [zookeeperPort = 0, port = 0] = await freePorts(2);
   const servers: Daemon[] = [];
   const start = async (): Promise<void> => {
@@ -185,10 +203,9 @@ async function cutRepeatedly(
       await load.runUntil(() => volume.cutPower().then(kill));
       await volume.remount();
       await start();
-      const faults = await load.faults();
-      if (Object.keys(faults).length > 0) return { load, faults };
+      await check(load);
     }
-    return { load, faults: {} };
+    return load;
   } finally {
     await kill();
   }
@@ -201,11 +218,14 @@ export async function checkPowerCuts(
   cuts: number,
 ): Promise<string> {
   const site = { toolbox, workspace, volume };
-  const { load, faults } = await cutRepeatedly(site, cuts, CONFIG);
-  assert.deepEqual(faults, {});
-  const control = await cutRepeatedly(site, 1, { ...CONFIG, ...WITHOUT_FSYNC });
-  const lost = control.faults[LOST_RECORDS];
-  assert.ok(lost !== undefined, 'a broker without fsync has lost nothing, so the cuts prove nothing');
+  const load = await cutRepeatedly(site, cuts, CONFIG, async (cut) =>
+    assert.deepEqual(await cut.faults(), {}),
+  );
+  let lost = 0;
+  const control = await cutRepeatedly(site, 1, { ...CONFIG, ...WITHOUT_FSYNC }, async (cut) => {
+    lost = await cut.lostRecords();
+  });
+  assert.ok(lost > 0, 'a broker without fsync has lost nothing, so the cuts prove nothing');
   const survivors = `${load.acknowledged.size} records and ${load.committedOffset} offset commits`;
-  return `${survivors} survive ${cuts} cut(s); without fsync, one cut loses ${lost} of ${control.load.acknowledged.size} records`;
+  return `${survivors} survive ${cuts} cut(s); without fsync, one cut loses ${lost} of ${control.acknowledged.size} records`;
 }
