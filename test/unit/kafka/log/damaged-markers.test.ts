@@ -6,7 +6,7 @@ import { isDamageError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { BatchField, batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
-import { type LogBed, logBed } from '../../../support/kafka/log-bed.ts';
+import { type LogBed, logBed, putFile } from '../../../support/kafka/log-bed.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 import { A } from '../../../support/kafka/replica-bed.ts';
 
@@ -41,6 +41,14 @@ class ScriptedLog {
     return this.bed.log;
   }
 
+  /** The producer id and the first offset of each. */
+  get openTransactions(): [bigint, number][] {
+    return this.log
+      .activeProducers()
+      .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+      .map(({ producerId, currentTxnStartOffset }) => [producerId, currentTxnStartOffset]);
+  }
+
   /** `p` is a record, `p.small` one in a batch of a marker's size, and `p.COMMIT` and `p.ABORT` are markers. */
   append(script: string): this {
     for (const step of script.split(' ')) {
@@ -69,6 +77,11 @@ class ScriptedLog {
     const file = disk.open(path, 'write');
     file.write([bytes], 0);
     file.close();
+  }
+
+  async damageSnapshot(offset: number): Promise<void> {
+    await this.log.flush();
+    putFile(this.bed.env.disk, fileOf('.snapshot', offset), Buffer.alloc(8, 1));
   }
 
   /** After a crash, the recovery point is at the log end, and there is no journal. */
@@ -153,10 +166,10 @@ describe('a marker with one changed byte', () => {
   }
 
   it('ends its transaction as the last batch of the log', async () => {
-    const log = await ScriptedLog.of('p p.COMMIT');
-    await log.damage(1, flip(MARKER_TYPE));
+    const log = await ScriptedLog.of('- p p.COMMIT');
+    await log.damage(2, flip(MARKER_TYPE));
     await log.restart('crash');
-    await log.append('p p.ABORT -').expect('0 ! 4');
+    await log.append('p p.ABORT -').expect('0 1 ! 5');
   });
 
   it("does not end another producer's transaction", async () => {
@@ -181,6 +194,14 @@ describe('a marker that cannot be read', () => {
       });
     }
   }
+
+  it('stops consumers before its transaction if the batch before it is destroyed too', async () => {
+    const log = await ScriptedLog.of('- p - p.COMMIT -');
+    await log.damage(2, zeros, 2);
+    await log.restart('crash');
+    assert.equal(log.log.damage?.unknownFrom, 1);
+    await log.append('p p.ABORT -').expect('0 ! ! ! 4 7');
+  });
 
   it('is an abort if the transaction index lists it, and ends no other transaction', async () => {
     const log = await ScriptedLog.of('q p p.ABORT -');
@@ -259,25 +280,46 @@ describe('a rebuild of the indexes', () => {
       await log.expect(records);
     });
   }
+
+  it('lists an abort once if its damaged marker ends the segment', async () => {
+    const log = await ScriptedLog.of('- p p.ABORT');
+    log.log.roll();
+    await log.damage(2, zerosAfterOffsets);
+    await log.restart('stop', '.index');
+    const aborted = log.log.cleanable.segments.floor(0)?.transactionIndex.all() ?? [];
+    assert.deepEqual(
+      Array.from(aborted, ({ firstOffset, lastOffset }) => [firstOffset, lastOffset]),
+      [[1, 2]],
+    );
+  });
 });
 
-describe('a truncation after a damaged commit marker', () => {
+describe('a truncation after damage', () => {
   for (const [name, damage] of Object.entries({
     'a changed producer': flip(BatchField.producerId + 7),
     zerosAfterOffsets,
     zeros,
   })) {
-    it(`reopens only the transactions that were open (${name})`, async () => {
-      const log = await ScriptedLog.of('p p.COMMIT - q - q.ABORT -', { indexIntervalBytes: 0 });
+    it(`in a commit marker reopens only the transactions that were open (${name})`, async () => {
+      const log = await ScriptedLog.of('p p.COMMIT - q - q.ABORT - p', { indexIntervalBytes: 0 });
       await log.damage(1, damage);
       log.log.truncateTo(5);
-      const open = log.log
-        .activeProducers()
-        .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0);
-      assert.deepEqual(
-        open.map(({ producerId, currentTxnStartOffset }) => [producerId, currentTxnStartOffset]),
-        [[3n, 3]],
-      );
+      assert.deepEqual(log.openTransactions, [[3n, 3]]);
     });
   }
+
+  it('in a base offset does not reopen a transaction that was committed after it', async () => {
+    const log = await ScriptedLog.of('p - p.COMMIT - - - -', { indexIntervalBytes: 0 });
+    await log.damage(1, flip(6));
+    log.log.truncateTo(5);
+    assert.deepEqual(log.openTransactions, []);
+  });
+
+  it('in a snapshot reopens a transaction of an earlier segment whose commit marker it removes', async () => {
+    const log = await ScriptedLog.of('p -');
+    log.log.roll();
+    await log.append('- p.COMMIT').damageSnapshot(2);
+    log.log.truncateTo(3);
+    assert.deepEqual(log.openTransactions, [[2n, 0]]);
+  });
 });

@@ -5,6 +5,7 @@ import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { logBed } from '../../../support/kafka/log-bed.ts';
 import { logEnv } from '../../../support/kafka/log-env.ts';
 import { itEach } from '../../../support/kafka/rule-tables.ts';
+import { settle } from '../../../support/settle.ts';
 
 const MIB = 2 ** 20;
 const TIB = 2 ** 40;
@@ -37,6 +38,18 @@ it('producers stop at the reserve, followers at half of it, and coordinators las
   assert.deepEqual(await report(3), ['client', 'copy', 'internal']);
   assert.deepEqual(await report(64.1), ['client']);
   assert.deepEqual(await report(65), []);
+});
+
+it('a measurement waits for the writes whose bytes it replaces', async () => {
+  const { space, volume, report } = volumeOf(TIB);
+  await report(200, 100);
+  const settled = async () => {
+    await settle();
+    volume.usableBytes = 60 * MIB;
+  };
+  space.wrote(40 * MIB, { isSettled: false, settled });
+  await space.measure();
+  assert.equal(space.isFull, true);
 });
 
 it('after a refusal, followers resume when producers do, each time', async () => {

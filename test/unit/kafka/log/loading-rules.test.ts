@@ -31,7 +31,7 @@ interface Stored {
   config?: Partial<LogConfig>;
 }
 
-async function load({ segments, files = {}, checkpoints = {}, isClean = false, config = {} }: Stored) {
+function store({ segments, files = {}, checkpoints = {}, isClean = false }: Stored) {
   const env = recordingEnv();
   const all: NonNullable<Stored['files']> = {
     'leader-epoch-checkpoint': '0\n1\n1 0\n',
@@ -46,7 +46,12 @@ async function load({ segments, files = {}, checkpoints = {}, isClean = false, c
   for (const [name, content] of Object.entries({ ...all, ...files })) {
     if (content !== null) putFile(env.disk, `${DIRECTORY}/${name}`.replace('t-0/../', ''), content);
   }
-  const manager = await loadedManager(env, { configFor: () => logConfig(config) });
+  return env;
+}
+
+async function load(stored: Stored) {
+  const env = store(stored);
+  const manager = await loadedManager(env, { configFor: () => logConfig(stored.config ?? {}) });
   return { env, manager, log: manager.get(A) };
 }
 
@@ -72,6 +77,11 @@ describe('loading a log', () => {
       [
         'drops everything from a corrupt batch on',
         { segments: damaged, config: { compact: true } },
+        { 0: 1 },
+      ],
+      [
+        'drops a torn write at the recovery point, although an intact batch with its offset follows',
+        { segments: { 0: Buffer.concat([malformed, batches(1)]) }, checkpoints: { 'recovery-point': 1 } },
         { 0: 1 },
       ],
       [
@@ -207,6 +217,33 @@ describe('loading a log', () => {
       ],
     ],
   );
+
+  it('keeps the files without an offset in their name when it finishes a swap', async () => {
+    const files = { [fileName(1, '.log.swap')]: batches(2), 'notes.txt': 'mine' };
+    const { env } = await load({ segments: three, files });
+    assert.equal(env.disk.readFile(`${DIRECTORY}/notes.txt`).toString(), 'mine');
+  });
+
+  it('writes the segments again that a failed sync may have left in the page cache only', async () => {
+    const unflushedRoll = fileName(3, `.after-${2 * BATCH_BYTES}.deleted`);
+    const env = store({ segments: three, files: { [unflushedRoll]: '' } });
+    const written = new Set<string>();
+    const open = env.disk.open.bind(env.disk);
+    env.disk.open = (...args) => {
+      const file = open(...args);
+      const write = file.write.bind(file);
+      file.write = (...data) => {
+        written.add(file.path);
+        return write(...data);
+      };
+      return file;
+    };
+    await loadedManager(env, { configFor: () => logConfig({ flushMessages: 1 }) });
+    assert.deepEqual(
+      [0, 1, 3].filter((offset) => written.has(`${DIRECTORY}/${fileName(offset)}`)),
+      [1, 3],
+    );
+  });
 
   it('removes only its own leftover files', async () => {
     const kept = [

@@ -5,6 +5,7 @@ import type { SimHost } from '../../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 
 const PATH = '/log';
@@ -69,6 +70,21 @@ describe('a log whose disk fails a write in flight', () => {
       host.disk.faults.asideProbability = 1;
       for (let count = 0; count < 3; count++) log.appendAsLeader(testBatch(), 0);
       assert.equal(log.segmentCount, 3);
+      log.truncateTo(1);
+      assert.deepEqual([log.logEndOffset, log.writes.end.messageOffset], [1, 0]);
+      await sim.advance(10);
+      assert.equal(log.writes.end.messageOffset, 1);
+    });
+  });
+
+  it('counts only written data when it is truncated within an append of several batches', async () => {
+    const sim = new Simulation({ seed: 1 });
+    const host = sim.host('broker');
+    await sim.run(async () => {
+      const manager = await loadedManager(host.env, { configFor: () => logConfig({}) });
+      const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
+      host.disk.faults.asideProbability = 1;
+      log.appendAsFollower(Buffer.concat([replicatedBatch(0), replicatedBatch(1)]), 0);
       log.truncateTo(1);
       assert.deepEqual([log.logEndOffset, log.writes.end.messageOffset], [1, 0]);
       await sim.advance(10);
