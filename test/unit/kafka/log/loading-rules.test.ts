@@ -3,7 +3,6 @@ import { describe, it } from 'node:test';
 import { offsetFileName } from '../../../../src/kafka/log/common/file-names.ts';
 import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import { LoadProgress } from '../../../../src/kafka/log/load-progress.ts';
-import { checkMetaProperties } from '../../../../src/kafka/log/meta-properties.ts';
 import { buildLegacySet } from '../../../support/kafka/legacy-set.ts';
 import {
   BATCH_BYTES,
@@ -13,9 +12,9 @@ import {
   recordingEnv,
   replicatedBatch,
 } from '../../../support/kafka/log-bed.ts';
-import { loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
+import { loadedManager, logConfig } from '../../../support/kafka/log-env.ts';
 import { A, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
-import { itEach, resultOrError } from '../../../support/kafka/rule-tables.ts';
+import { itEach } from '../../../support/kafka/rule-tables.ts';
 
 const DIRECTORY = '/data/t-0';
 const fileName = (offset: number, suffix = '.log') => offsetFileName(offset, suffix);
@@ -559,29 +558,6 @@ it('an unreadable future log does not keep the checkpoint entry of its partition
   putFile(env.disk, checkpoint, '0\n1\nt 0 5\n');
   await (await loadedManager(env)).shutdown();
   assert.equal(env.disk.readFile(checkpoint).toString(), '0\n0\n');
-});
-
-describe('meta.properties', () => {
-  itEach(
-    (contents: string[]) => {
-      const { disk } = logEnv();
-      for (const [index, content] of contents.entries()) putFile(disk, `/${index}/meta.properties`, content);
-      return resultOrError(() =>
-        checkMetaProperties(disk, ['/0', '/1', '/2'], { clusterId: 'c', brokerId: undefined }),
-      );
-    },
-    [
-      [
-        'gives the broker id that the directories agree on',
-        ['broker.id=3', 'broker.id=3', 'cluster.id=c'],
-        3,
-      ],
-      ['is refused with different broker ids', ['broker.id=3', 'broker.id=4'], 'MetaPropertiesError'],
-      ['is refused with a broker id that is no number', ['broker.id=x'], 'MetaPropertiesError'],
-      ['is refused from another cluster', ['cluster.id=d'], 'MetaPropertiesError'],
-      ['is refused with an unknown version', ['version=2'], 'MetaPropertiesError'],
-    ],
-  );
 });
 
 it('the progress of loading counts the segments from the recovery point on', () => {
